@@ -22,13 +22,5 @@ mapfile -t files < <(git ls-files '*.py' | grep --invert-match --line-regexp --f
 
 "$environment/bin/ruff" check --no-cache "${files[@]}"
 
-export MYPYPATH=images/agent
-mypy=(/usr/bin/mypy --cache-dir /dev/null --follow-imports silent --disallow-untyped-defs --no-error-summary)
-"${mypy[@]}" --package hapg_agent
-
-# One run for each other directory, because the modules of an image import each other by their bare names.
-mapfile -t directories < <(dirname "${files[@]}" | grep --invert-match -e '^tests/' -e "^$MYPYPATH/" | sort --unique)
-for directory in "${directories[@]}"; do
-  mapfile -t modules < <(printf '%s\n' "${files[@]}" | grep "^$directory/[^/]*$")
-  "${mypy[@]}" "${modules[@]}"
-done
+mapfile -t sources < <(printf '%s\n' "${files[@]}" | grep --invert-match '^tests/')
+/usr/bin/mypy --cache-dir /dev/null --follow-imports silent --disallow-untyped-defs --no-error-summary "${sources[@]}"

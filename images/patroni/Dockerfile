@@ -73,11 +73,9 @@ RUN . /etc/os-release \
  && rm /tmp/require-versions.sh
 
 # Debian 12 has no python3-ydiff, and patronictl also works with python3-cdiff. The sample files would be read as configuration.
-COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
 COPY patroni/patches/patch-patroni.sh patroni/patches/*.patch /tmp/patches/
 COPY --from=patroni-package /tmp/patroni.deb /tmp/
-RUN chmod 0644 /usr/lib/python3/dist-packages/hapostgres_*.py \
- && apt-get update \
+RUN apt-get update \
  && dpkg-deb --raw-extract /tmp/patroni.deb /tmp/patroni \
  && sed --in-place '/^Depends:/s/ python3-ydiff,//' /tmp/patroni/DEBIAN/control \
  && dpkg-deb --build /tmp/patroni \
@@ -87,45 +85,6 @@ RUN chmod 0644 /usr/lib/python3/dist-packages/hapostgres_*.py \
  && dpkg --purge patch \
  && rm -rf /etc/patroni/* /tmp/patches /tmp/patroni* \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
-
-COPY shared/hold-directory.sh /usr/local/bin/hold-directory
-COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/
-COPY patroni/entrypoint.sh /usr/local/bin/entrypoint
-COPY patroni/healthcheck.sh /usr/local/bin/healthcheck
-COPY shared/own-name.sh /usr/local/bin/own-name
-COPY patroni/post-bootstrap.sh /usr/local/bin/post-bootstrap
-COPY patroni/watch-postmaster.py /usr/local/bin/watch-postmaster
-COPY patroni/backups/pgbackrest-push.sh /usr/local/bin/pgbackrest-push
-COPY patroni/backups/pgbackrest-compare.sh /usr/local/bin/pgbackrest-compare
-COPY patroni/backups/pgbackrest-serve.sh /usr/local/bin/pgbackrest-serve
-COPY patroni/backups/repository-secrets.sh /usr/local/bin/repository-secrets
-COPY patroni/backups/backup-repository.sh /usr/local/bin/backup-repository
-COPY patroni/backups/archive-owner.py /usr/local/bin/archive-owner
-COPY patroni/backups/backup-schedule.py /usr/local/bin/backup-schedule
-COPY patroni/backups/backup-verify.sh /usr/local/bin/backup-verify
-COPY patroni/backups/recovery-path.py /usr/local/bin/recovery-path
-COPY patroni/replicas/replica-from-repository.sh /usr/local/bin/replica-from-repository
-COPY patroni/replicas/replica-from-upstream.sh /usr/local/bin/replica-from-upstream
-COPY patroni/replicas/upstream-wal.sh /usr/local/bin/upstream-wal
-COPY patroni/replicas/upstream-repository.sh /usr/local/bin/upstream-repository
-COPY patroni/replicas/replay-isready.sh /usr/local/bin/replay-isready
-COPY patroni/heartbeat.sh /usr/local/bin/heartbeat
-COPY patroni/replicas/rewind.conf /usr/local/share/hapostgres/rewind.conf
-COPY patroni/commit/patroni.yml /etc/patroni/05-commit-module.yml
-COPY --from=commit-module /build/hapostgres_commit.so /usr/lib/postgresql/${PG_MAJOR}/lib/plugins/
-
-# A tmpfs that is mounted over a directory belongs to root but takes over its mode: 1777 lets the root file system be read-only.
-RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/post-bootstrap \
-      /usr/local/bin/pgbackrest-push /usr/local/bin/pgbackrest-compare /usr/local/bin/pgbackrest-serve /usr/local/bin/backup-repository \
-      /usr/local/bin/backup-verify /usr/local/bin/heartbeat /usr/local/bin/replay-isready /usr/local/bin/replica-from-repository \
-      /usr/local/bin/replica-from-upstream /usr/local/bin/upstream-repository /usr/local/bin/upstream-wal \
- && chmod 0644 /usr/local/bin/watch-postmaster /usr/local/bin/backup-schedule /usr/local/bin/recovery-path /usr/local/bin/hold-directory \
-      /usr/local/bin/repository-secrets /usr/local/bin/archive-owner /usr/local/bin/own-name \
-      /usr/lib/python3/dist-packages/hapostgres_*.py \
-      /usr/local/share/hapostgres/rewind.conf /etc/patroni/05-commit-module.yml \
- && install --directory --owner=postgres --group=postgres --mode=0700 /var/lib/postgresql \
- && install --directory --owner=postgres --group=postgres --mode=1777 /run/postgresql \
- && chmod 1777 /var/log/pgbackrest /var/spool/pgbackrest
 
 # For the extensions and locales of one cluster that PostgreSQL's own package lacks.
 COPY patroni/packages /usr/local/share/hapostgres/packages
@@ -137,33 +96,44 @@ RUN chmod 0644 /usr/local/share/hapostgres/packages \
     fi \
  && rm /tmp/packages
 
-COPY shared/record-usage.sh /usr/local/bin/record-usage
-RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage
-
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 
-# Patroni starts PostgreSQL by way of multiprocessing and subprocess; this ends the build if the lock's descriptor does not get through both.
-RUN cd /usr/lib/python3/dist-packages \
+# Each script is installed without its extension. COPY keeps the modes of the build context, which depend on the builder's umask.
+# A tmpfs that is mounted over a directory belongs to root but takes over its mode: 1777 lets the root file system be read-only.
+COPY shared/hold-directory.sh shared/own-name.sh shared/record-usage.sh patroni/*.sh patroni/backups/*.sh patroni/replicas/*.sh /tmp/bin/
+COPY patroni/replicas/rewind.conf /usr/local/share/hapostgres/
+COPY patroni/commit/patroni.yml /etc/patroni/05-commit-module.yml
+COPY patroni/election.yml /etc/patroni/06-election.yml
+COPY --from=commit-module /build/hapostgres_commit.so /usr/lib/postgresql/${PG_MAJOR}/lib/plugins/
+RUN for script in /tmp/bin/*.sh; do install --mode=0755 "$script" "/usr/local/bin/$(basename "$script" .sh)"; done \
+ && rm -r /tmp/bin \
+ && chmod 0644 /usr/local/share/hapostgres/rewind.conf /etc/patroni/* \
+ && install --directory --owner=postgres --group=postgres --mode=0700 /var/lib/postgresql \
+ && install --directory --owner=postgres --group=postgres --mode=1777 /run/postgresql \
+ && install --directory --owner=postgres --group=postgres --mode=0770 /run/hapg-usage \
+ && chmod 1777 /var/log/pgbackrest /var/spool/pgbackrest
+
+# These parts of the package run without hapg. Jobs bring their own code.
+WORKDIR /usr/lib/python3/dist-packages
+COPY agent/hapg_agent/__init__.py hapg_agent/
+COPY agent/hapg_agent/common/*.py hapg_agent/common/
+COPY agent/hapg_agent/election/*.py hapg_agent/election/
+COPY agent/hapg_agent/member/*.py hapg_agent/member/
+COPY agent/hapg_agent/patches/*.py hapg_agent/patches/
+COPY agent/hapg_agent/repository/*.py hapg_agent/repository/
+
+# Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
+RUN chmod -R u=rwX,go=rX hapg_agent \
+ && ln --symbolic hapg_agent/patches/hapostgres_keep_lock.py . \
  && echo 'import hapostgres_keep_lock' >hapostgres_keep_lock.pth \
- && program="import multiprocessing, subprocess, sys; \
+ && python3 -m compileall -q -f --invalidation-mode checked-hash "$PWD/hapostgres_keep_lock.py" "$PWD/hapg_agent"
+
+# Patroni starts PostgreSQL by way of multiprocessing and subprocess; this ends the build if the lock's descriptor does not get through both.
+RUN program="import multiprocessing, subprocess, sys; \
 process = multiprocessing.get_context('spawn').Process(target=subprocess.check_call, args=(['/usr/bin/test', '-d', '/proc/self/fd/9'],)); \
 process.start(); process.join(); sys.exit(process.exitcode)" \
  && HAPG_LOCK_DESCRIPTOR=9 python3 -c "$program" 9</var/lib/postgresql
-
-# Jobs bring their own code. Elections, rejoining replicas and scheduled verifications run without hapg, and need this part of it.
-COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
-COPY agent/hapg_agent/election/*.py /usr/lib/python3/dist-packages/hapg_agent/election/
-COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
-COPY patroni/pre-promote.sh /usr/local/bin/pre-promote
-COPY patroni/election.yml /etc/patroni/06-election.yml
-COPY patroni/rejoin/*.py patroni/rejoin/watch.sh /usr/local/lib/rejoin/
-RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/*/* /usr/local/lib/upgrade/* /usr/local/lib/rejoin/* /usr/local/bin/pre-promote \
-      /etc/patroni/*
-
-# Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
-RUN cd /usr/lib/python3/dist-packages \
- && python3 -m compileall -q -f --invalidation-mode checked-hash "$PWD"/hapostgres_*.py "$PWD/hapg_agent"
 
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

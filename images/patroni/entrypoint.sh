@@ -43,10 +43,11 @@ chmod 0700 "$home"
 rm -f "$home/data/postmaster.pid"
 
 # During a major upgrade, convert or revert the data first. This runs in the background so that a stop signal is handled immediately.
-if [[ -e $home/upgrade/settings.json ]]; then
+# It uses the code that hapg left in the directory. Release aade93c3 left none, and its upgrades use its own images until they end.
+if [[ -e $home/upgrade/settings.json && -e $home/upgrade/agent.zip ]]; then
   touch /tmp/upgrading
   trap 'exit 143' TERM INT
-  python3 /usr/local/lib/upgrade start &
+  PYTHONPATH=$home/upgrade/agent.zip python3 -m hapg_agent.upgrade.member start &
   wait $!
   rm /tmp/upgrading
 fi
@@ -63,14 +64,11 @@ read -r decision < <(
 [[ $decision == 'Patroni may start' ]] || fail "the election failed; see the error above"
 
 # The helpers get neither the passwords in this shell's environment nor the lock. The delay keeps this one from competing with a failover.
-env -i PATH="$PATH" perl -e 'sleep 10; exec @ARGV' python3 /usr/local/bin/watch-postmaster "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
-
 env -i PATH="$PATH" HAPG_TIME_SCALE="${HAPG_TIME_SCALE-1}" PGBACKREST_STANZA="${PGBACKREST_STANZA-}" \
-  bash /usr/local/lib/rejoin/watch.sh "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
+  perl -e 'do { sleep 10 } while system @ARGV' python3 -m hapg_agent.member "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
 
 if [[ -r /etc/pgbackrest/pgbackrest.conf ]]; then
   env -i PATH="$PATH" pgbackrest-serve {HAPG_LOCK_DESCRIPTOR}<&- &
-  env -i PATH="$PATH" heartbeat write "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
 fi
 
 # If Patroni starts beside a running replica, it takes the parameters from its own session, where some differ or are not visible. It would

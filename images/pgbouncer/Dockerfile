@@ -38,21 +38,22 @@ COPY --from=preloaded /preloaded.so /usr/local/lib/hapostgres/preloaded.so
 COPY pgbouncer/entrypoint.sh /usr/local/bin/entrypoint
 COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name
-COPY pgbouncer/follow-leader.py /usr/local/bin/follow-leader
-COPY pgbouncer/share-connections.py /usr/local/bin/share-connections
-COPY pgbouncer/cancel-peers.py /usr/local/bin/cancel-peers
-COPY pgbouncer/connection_shares.py pgbouncer/import_route.py pgbouncer/pooler_console.py /usr/local/bin/
+COPY agent/hapg_agent/__init__.py /usr/lib/python3/dist-packages/hapg_agent/
+COPY agent/hapg_agent/common/__init__.py agent/hapg_agent/common/service.py agent/hapg_agent/common/tls.py \
+     /usr/lib/python3/dist-packages/hapg_agent/common/
+COPY agent/hapg_agent/pooler/*.py /usr/lib/python3/dist-packages/hapg_agent/pooler/
 
 # /run/hapg is the volume with haproxy's sockets: the first image that mounts a new volume gives it owner and mode, so both images have it alike.
 # A tmpfs that is mounted over /run/pgbouncer belongs to root but takes over its mode: 1777 lets the root file system be read-only.
 # COPY keeps the modes of the build context, which depend on the builder's umask.
 RUN chmod 0644 /usr/local/bin/* \
+ && chmod -R u=rwX,go=rX /usr/lib/python3/dist-packages/hapg_agent \
  && chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg \
  && install --directory --owner=999 --group=999 --mode=1777 /run/pgbouncer
 
 # Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
-RUN python3 -m compileall -q --invalidation-mode checked-hash /usr/local/bin/*.py
+RUN python3 -m compileall -q --invalidation-mode checked-hash /usr/lib/python3/dist-packages/hapg_agent
 
 COPY shared/record-usage.sh /usr/local/bin/record-usage
 RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage

@@ -29,7 +29,7 @@ for role in pgbouncer ${HAPG_LOOKUP_ROLE-}; do
 done >"$users" || fail "could not write $users: /run/pgbouncer must be writable by uid $(id -u)"
 unset secret
 
-python3 -S /usr/local/bin/cancel-peers "$config" >/run/pgbouncer/pgbouncer.ini || fail "could not list the other poolers"
+python3 -m hapg_agent.pooler.cancel_peers "$config" >/run/pgbouncer/pgbouncer.ini || fail "could not list the other poolers"
 config=/run/pgbouncer/pgbouncer.ini
 if [[ -n ${HAPG_LOOKUP_ROLE-} ]]; then
   sed --in-place "s/^auth_user = .*/auth_user = $HAPG_LOOKUP_ROLE/" "$config"
@@ -44,23 +44,16 @@ mapfile -t imports < <(sed -n 's/^[^ ]* = host=\(import\.[^ ]*\).*/\1/p' "$confi
 printf '127.0.0.1 %s\n' "$leader" "${imports[@]}" >/run/pgbouncer/hosts
 # Clients are asked for their passwords; follow-leader, which comes by the socket of this container, is not.
 printf '%s\n' 'local all all trust' 'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf
-# By a loop, since PgBouncer takes the place of this process and looks after no other.
+# PgBouncer replaces this shell, so a subshell restarts the process.
 keep_running() {
   while :; do
-    python3 -S "/usr/local/bin/$1" "${@:2}" || true
+    python3 -m hapg_agent.pooler "$config" "$leader" "${imports[@]}" || true
     sleep 1
   done
 }
-keep_running follow-leader "$leader" "${imports[@]}" &
-
-if [[ -n ${HAPG_MAX_SERVER_CONNECTIONS-} ]]; then
-  # PgBouncer must never run without limits. The program prints a line when it has created the file that contains them.
-  limited=/run/pgbouncer/limited.ini
-  rm -f "$limited"
-  read -r -t 60 _ < <(keep_running share-connections "$config" "$HAPG_MAX_SERVER_CONNECTIONS") ||
-    fail "share-connections could not write the initial connection limits"
-  config=$limited
-fi
+# PgBouncer must never run without limits. The process prints the name of the file that contains them.
+rm -f /run/pgbouncer/limited.ini
+read -r -t 60 config < <(keep_running) || fail "hapg_agent.pooler could not write the initial connection limits"
 
 # PgBouncer has no limit for the connections of one address; the library counts them by HAPG_MAX_PER_SOURCE, which the stack sets.
 exec env LD_PRELOAD=/usr/local/lib/hapostgres/preloaded.so pgbouncer "$config"

@@ -10,7 +10,7 @@ printf '\0\0\0\x08\x04\xd2\x16\x30' >&3
 read -r -N 1 -t $((3 * ${HAPG_TIME_SCALE-1})) answer <&3
 [[ $answer == N ]]
 
-# The entrypoint restarts these programs if they exit. Each updates a file in every pass of its loop.
+# These are the threads of hapg_agent.pooler. Each updates a file in every pass of its loop.
 for program in follow-leader ${HAPG_MAX_SERVER_CONNECTIONS:+share-connections}; do
   updated=$(stat --format=%Y "/run/pgbouncer/$program.alive" 2>/dev/null) || updated=0
   if ((EPOCHSECONDS - updated > 30 * ${HAPG_TIME_SCALE-1})); then

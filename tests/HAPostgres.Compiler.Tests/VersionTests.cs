@@ -28,19 +28,23 @@ public partial class VersionTests
     }
 
     [Theory]
-    [InlineData("etcd", "")]
-    [InlineData("patroni", "-pg17")]
-    [InlineData("pgbouncer", "")]
-    [InlineData("haproxy", "")]
-    public void An_image_is_named_by_what_it_is_made_of(string kind, string suffix)
+    [InlineData("etcd", "", "")]
+    [InlineData("patroni", "-pg17", "__init__.py common/* election/* member/* patches/* repository/*")]
+    [InlineData("pgbouncer", "", "__init__.py common/__init__.py common/service.py common/tls.py pooler/*")]
+    [InlineData("haproxy", "", "")]
+    public void An_image_is_named_by_what_it_is_made_of(string kind, string suffix, string modules)
     {
         string folder = Path.Combine(Samples.Root, "images");
         bool shares = File.ReadAllText(Path.Combine(folder, kind, "Dockerfile")).Contains("COPY shared/", StringComparison.Ordinal);
         string list = string.Concat(
             new[] { kind, shares ? "shared" : kind }
-                .Concat(kind == "patroni" ? ["agent/hapg_agent/common", "agent/hapg_agent/election"] : [])
                 .Distinct()
                 .SelectMany(f => Directory.GetFiles(Path.Combine(folder, f), "*", SearchOption.AllDirectories))
+                .Concat(
+                    modules
+                        .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                        .SelectMany(m => Directory.GetFiles(Path.Combine(folder, "agent", "hapg_agent"), m))
+                )
                 .Select(f => (Name: Path.GetRelativePath(folder, f).Replace('\\', '/'), Hash: Sha256(File.ReadAllBytes(f))))
                 .OrderBy(static f => f.Name, StringComparer.Ordinal)
                 .Select(static f => $"{f.Hash}  {f.Name}\n")

@@ -69,7 +69,7 @@ public class TimelineTests
     }
 
     [Theory]
-    [InlineData("python3 -S /usr/local/bin/follow-leader leader", "follow-leader")]
+    [InlineData("bash /usr/local/bin/pgbackrest-serve", "pgbackrest-serve")]
     [InlineData("python3 -m hapg_agent.election watch", "hapg_agent.election")]
     [InlineData("bash -c /usr/bin/true", null)]
     [InlineData("sleep 5", null)]

@@ -10,8 +10,7 @@ public class ArchiveOwnerTests
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(17),
             $"""
-            mkdir /tmp/program && cp /usr/local/bin/archive-owner /tmp/program/archive_owner.py
-            PYTHONPATH=/tmp/program python3 -B /tests/{Table} 2>&1
+            python3 -B /tests/{Table} 2>&1
             """,
             new Dictionary<string, string>
             {
@@ -35,14 +34,13 @@ public class ArchiveOwnerTests
               /etc/repository.conf >/tmp/other.conf
             sed 's/port={{BackupContainer.RepositoryPort}}/port={{BackupContainer.SecondPort}}/; s/^pg1-path=.*/pg1-path=\/tmp\/copy/
               s/^pg1-port=.*/pg1-port=5433/' /etc/pgbackrest/pgbackrest.conf >/tmp/other-member.conf
-            owner() { HAPG_SWARM=one beside python3 /usr/local/bin/archive-owner "$@"; }
             other() { (source /usr/local/bin/repository-secrets && HAPG_SWARM=two PGBACKREST_CONFIG=/tmp/other.conf exec "$@"); }
-            other_owner() { other python3 /usr/local/bin/archive-owner "$@"; }
+            take() { PGBACKREST_CONFIG=/tmp/other.conf agent backup.repository.ownership '{"action": ["take", "'"$1"'"], "swarm": "two"}'; }
             wal() { find /var/lib/pgbackrest/archive -name '0*-*' | sort; }
 
             repo stop >/dev/null
             repository
-            owner guard >/tmp/one.log 2>&1 &
+            beside python3 -c "$guard" one >/tmp/one.log 2>&1 &
             within 20 [ ! -e $lock/orders.stop ] || die "an empty repository is not taken"
             repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
             sql 'CREATE TABLE production AS SELECT 1'
@@ -60,7 +58,7 @@ public class ArchiveOwnerTests
             PGPORT=5433 sql 'SELECT pg_promote()' >/dev/null
             other pgbackrest stop >/dev/null
             other pgbackrest server >>/tmp/other-server.log 2>&1 &
-            other_owner guard >/tmp/two.log 2>&1 &
+            other python3 -c "$guard" two >/tmp/two.log 2>&1 &
             PGPORT=5433 sql 'CREATE TABLE rehearsal AS SELECT 1'
             PGPORT=5433 sql 'SELECT pg_switch_wal()' >/dev/null
             within 60 grep -q 'stop file exists' /tmp/copy.log || die "the copy is not refused"
@@ -72,15 +70,14 @@ public class ArchiveOwnerTests
             # It is taken over only once nobody writes.
             sql 'CREATE TABLE more AS SELECT 1'
             (sleep 3; sql 'SELECT pg_switch_wal()' >/dev/null) &
-            status=0
-            other_owner take 20 2>/tmp/take.log || status=$?
-            [[ $status == 3 ]] || die "it takes over an archive that is written, or fails: $status $(</tmp/take.log)"
+            take 20 >/tmp/take.log
+            grep -q '"code": "foreign-wal"' /tmp/take.log || die "it takes over an archive that is written, or fails"
             within 30 archived || die "the cluster whose archive it is does not go on"
             stop
             # A process that pgBackRest has begun sends on after PostgreSQL has stopped.
             all_sent() { ! pgrep -f 'archive-push:[a]sync' >/dev/null; }
             within 30 all_sent || die "something is sent for ever"
-            other_owner take 5 || die "it does not take over a silent archive"
+            take 5 || die "it does not take over a silent archive"
             taken() { wal | grep -q /00000002; }
             within 90 taken || die "the copy does not archive"
 
@@ -89,7 +86,8 @@ public class ArchiveOwnerTests
             sql 'CREATE TABLE late AS SELECT 1'
             sql 'SELECT pg_switch_wal()' >/dev/null
             within 60 [ -e $lock/orders.stop ] || die "both write"
-            [[ $(owner show) == *'"others"'*'"two"'* ]] || die "$(owner show)"
+            said=$(HAPG_SWARM=one facts)
+            [[ $said == *'"refusal": "the archive belongs to a cluster in swarm two'* ]] || die "$said"
             echo done
             """
         );

@@ -29,8 +29,7 @@ public class AzureRepositoryTests
         await BackupContainer.Run(
             17,
             """
-            owner() { HAPG_SWARM=$1 beside python3 /usr/local/bin/archive-owner "${@:2}"; }
-            owner one guard >/tmp/one.log 2>&1 &
+            beside python3 -c "$guard" one >/tmp/one.log 2>&1 &
             within 20 grep -q archive-owner /tmp/one.log || die "the owner was not checked"
             [[ $(repo --raw repo-get hapostgres/orders.json) == *'"swarm": "one"'* ]] || die "the empty archive was not claimed"
 

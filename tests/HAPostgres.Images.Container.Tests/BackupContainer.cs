@@ -68,7 +68,11 @@ internal static class BackupContainer
           printf '%s\n' "listen_addresses = '127.0.0.1'" 'ssl = on' "ssl_cert_file = '/run/secrets/server.crt'" \
             "ssl_key_file = '/run/secrets/server.crt.key'" >>/var/lib/postgresql/data/postgresql.conf
         }
-        verify() { HAPG_SUPERUSER=postgres beside backup-verify >/tmp/verify.log 2>&1; }
+        verify() { repository_job backup.repository.verify >/tmp/verify.log 2>&1 && grep -q '"result": {"ok": true' /tmp/verify.log; }
+        facts() {
+          HAPG_FULL=${HAPG_FULL-} HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY=${HAPG_VERIFY-} repository_job backup.repository.facts
+        }
+        guard='import sys; from hapg_agent.repository import owner; owner.guard(sys.argv[1])'
         up() { pg_ctl -D /var/lib/postgresql/data -l /tmp/postgres.log -w start >/dev/null || die "no start"; }
         # Far above what it takes, and far below the minutes that pgBackRest would wait: a bound against hanging.
         stop() { timeout 25 pg_ctl -D /var/lib/postgresql/data -m fast -w stop >/dev/null || die "no stop"; }

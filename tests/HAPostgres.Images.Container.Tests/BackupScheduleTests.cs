@@ -8,11 +8,10 @@ public class BackupScheduleTests
     /// due.
     /// </summary>
     internal const string Functions = """
-        mkdir /tmp/program && cp /usr/local/bin/backup-schedule /tmp/program/backup_schedule.py
         look() { # KEPT [KIND]
-          beside env PYTHONPATH=/tmp/program HAPG_OTHERS=0 python3 - "$1" "${2-}" >/tmp/look.log 2>&1 <<'PYTHON'
+          beside env HAPG_OTHERS=0 python3 - "$1" "${2-}" >/tmp/look.log 2>&1 <<'PYTHON'
         import sys
-        import backup_schedule
+        from hapg_agent.repository import schedule as backup_schedule
         backup_schedule.previous = lambda expression, now: now
         schedule = {kind: kind == sys.argv[2] for kind in ('full', 'diff', 'incr', 'verify')}
         backup_schedule.step(backup_schedule.Repository(), schedule, backup_schedule.Retention(int(sys.argv[1]), None))
@@ -40,8 +39,7 @@ public class BackupScheduleTests
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(17),
             $"""
-            mkdir /tmp/program && cp /usr/local/bin/backup-schedule /tmp/program/backup_schedule.py
-            HAPG_SEQUENCES={(LongTests.Wanted ? 1000 : 100)} PYTHONPATH=/tmp/program python3 -B /tests/{table} 2>&1
+            HAPG_SEQUENCES={(LongTests.Wanted ? 1000 : 100)} python3 -B /tests/{table} 2>&1
             """,
             new Dictionary<string, string> { [$"/tests/{table}"] = File(table) }
         );
@@ -55,9 +53,9 @@ public class BackupScheduleTests
             $$"""
             {{Functions}}
             repository
-            beside env PYTHONPATH=/tmp/program python3 - >/tmp/told.log 2>&1 <<'PYTHON' &
+            beside env python3 - >/tmp/told.log 2>&1 <<'PYTHON' &
             import time
-            import backup_schedule
+            from hapg_agent.repository import schedule as backup_schedule
             backup_schedule.METRICS_PAUSE = 1
             backup_schedule.tell({'full': '0 1 * * 0', 'diff': '', 'incr': '', 'verify': ''}, 9000)
             time.sleep(600)
@@ -102,8 +100,7 @@ public class BackupScheduleTests
             expect "$good"$'\n'"$bad"
             look 1
             expect "$good"$'\n'"$bad"
-            HAPG_FULL='' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='' beside python3 /usr/local/bin/backup-schedule --facts \
-              >/tmp/facts.log || die "no facts"
+            facts >/tmp/facts.log || die "no facts"
             grep -qF '"damaged": [{"database": "postgres", "file": "'"$file"'", "pages": "3-4, 9"}]' /tmp/facts.log || die "$(cat /tmp/facts.log)"
             ln -s $PGHOST /tmp/member.orders.internal
             sql "CREATE TABLE long (id int PRIMARY KEY, t text)"

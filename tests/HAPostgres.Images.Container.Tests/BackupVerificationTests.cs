@@ -44,18 +44,18 @@ public class BackupVerificationTests
         }
         # The copy is held against the heartbeats of the time $late.
         not_at_random() {
-          mkdir /tmp/bin
-          cat >/tmp/bin/python3 <<'BASH'
-        #!/bin/bash
-        [[ $1 != */recovery-path ]] || exec /usr/bin/python3 "$@" > >(sed "s/ 20..-..-.. .*/ $late/")
-        exec /usr/bin/python3 "$@"
-        BASH
+          export PYTHONUSERBASE=/tmp/user
+          mkdir --parents /tmp/bin "$(python3 -m site --user-site)"
+          cat >"$(python3 -m site --user-site)/usercustomize.py" <<PYTHON
+        from hapg_agent.repository import recovery_path
+        recovery_path.on_the_way = lambda *_: '$late'
+        PYTHON
         }
         repository
         within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
         sql "CREATE ROLE $monitor LOGIN"
         sql "CREATE DATABASE $monitor OWNER $monitor"
-        heartbeat write /var/lib/postgresql/data >>/tmp/heartbeat.log 2>&1 &
+        python3 -m hapg_agent.member /var/lib/postgresql/data >>/tmp/heartbeat.log 2>&1 &
         repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no backup"
         """;
 

@@ -18,17 +18,14 @@ public class BadBackupTests
         }
         largest() { find "$home/backup/orders/$1" -type f -printf '%s %p\n' | sort -n | tail -n 1 | cut -d' ' -f2; }
         wal_of() { # LABEL
-          find $home/archive -name "$(python3 -c 'import sys, hapostgres_repository as r
+          find $home/archive -name "$(python3 -c 'import sys, hapg_agent.repository.contents as r
         print(next(b.wal[0] for b in r.read().backups if b.label == sys.argv[1]))' "$1")-*"
         }
-        bad() { python3 -c 'import hapostgres_repository as r
+        bad() { python3 -c 'import hapg_agent.repository.contents as r
         for b in r.read().backups: b.faults and print(b.label, *(key for key, _ in b.faults))'; }
         expect_bad() { [[ $(bad) == "$1" ]] || die "expected '$1' to be bad, found '$(bad)'"; }
         says() { grep -Eq "$1" $home/verified.json || die "the result is $(cat $home/verified.json)"; }
         newest() { backups | tail -n 1 | cut -d' ' -f1; }
-        facts() {
-          HAPG_FULL='' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='' beside python3 /usr/local/bin/backup-schedule --facts
-        }
         two() {
           full
           first=$(newest)
@@ -52,7 +49,7 @@ public class BadBackupTests
             ! verify || die "verified"
             says '"conclusive": true'
             expect_bad "$second bad-files bad-restore"
-            read -r _ chosen _ < <(python3 /usr/local/bin/recovery-path)
+            route && chosen=$(field path backup </tmp/route)
             [[ $chosen == "$first" ]] || die "a restore or a new replica takes $chosen"
             look 2 || die "no replacement"
             look 2 || die "no second look"

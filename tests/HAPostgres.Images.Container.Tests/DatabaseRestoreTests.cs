@@ -1,6 +1,3 @@
-using System.IO.Compression;
-using HAPostgres.Runtime.Agent;
-
 namespace HAPostgres.Images.Tests;
 
 public class DatabaseRestoreTests
@@ -18,23 +15,6 @@ public class DatabaseRestoreTests
     {
         ClusterTopology topology = ExtensionImageTests.Compile(17, ["postgis", "pg_cron", "pg_partman", "vector"]);
         await ExtensionImageTests.WithImageOf(topology, () => RunAsync("test_database_extensions", 17, topology.Patroni.Image));
-    }
-
-    [Fact]
-    public void The_restore_and_the_importer_depend_on_the_shared_code_and_not_on_each_other()
-    {
-        Assert.Equal(["copying", "database"], Imported("database"));
-        Assert.Equal(["copying", "importer"], Imported("importer"));
-        Assert.Equal(["copying"], Imported("copying"));
-
-        static IEnumerable<string> Imported(string package) =>
-            Directory
-                .GetFiles(Path.Combine(Example.Root, "images/agent/hapg_agent", package), "*.py")
-                .Select(file => AgentBundle.For($"{package}.{Path.GetFileNameWithoutExtension(file)}.function"))
-                .SelectMany(static bundle => new ZipArchive(new MemoryStream(Convert.FromBase64String(bundle))).Entries)
-                .SelectMany(static entry => entry.FullName.Split('/'))
-                .Intersect(["copying", "database", "importer"])
-                .Order(StringComparer.Ordinal);
     }
 
     private static Task<string> RunAsync(string groups, int version, string? image = null)

@@ -10,6 +10,9 @@ public class ElectionTests
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public Task Commits_that_the_leader_lacks_are_found(int version) => Run("test_divergence.py", version);
 
+    [Fact]
+    public Task A_member_stays_unverified_although_its_disk_rejects_the_mark() => Run("test_witness.py", 17);
+
     private static async Task Run(string file, int version)
     {
         string tests = File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests", file));

@@ -101,7 +101,7 @@ public class EtcdDataTests
             agent etcd.membership.reduce '"port": 2377, "patience": 60' || die reduce
             survivor=$(grep -o '"result": "etcd[23]' /tmp/agent.log | cut -d '"' -f 4)
             [[ $survivor ]] || die "the data of the minority was kept"
-            job election.jobs.discard '{"member": "'$survivor'", "port": 2377, "prefix": "/service/orders"}' || die discard
+            job patroni.election.discard '{"member": "'$survivor'", "port": 2377, "prefix": "/service/orders"}' || die discard
             for name in ${all/$survivor}; do wait "$(pid $name)"; done
             restart $survivor
             rejoin $survivor

@@ -316,8 +316,8 @@ public class EtcdMembershipTests
             reported 1 '"database_read": true, "full": true'
 
             agent etcd.health.free_space || die "no room was made"
-            agent etcd.client.write '"key": "key", "value": "kept", "patience": 0' || die "it takes no writes"
-            agent etcd.client.read '"key": "key", "patience": 30'
+            agent etcd.keys.write '"key": "key", "value": "kept", "patience": 0' || die "it takes no writes"
+            agent etcd.keys.read '"key": "key", "patience": 30'
             reported 1 '"result": "kept"'
             agent etcd.health.read '"awaited": [], "patience": 0'
             reported 3 '"alarms": []'

@@ -126,7 +126,7 @@ public class HandoverTests
     {
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/patroni:{ProductVersion.Text}-pg17",
-            $"python3 - <<'PYTHON'\nimport hapostgres_handover\n{program}\nPYTHON",
+            $"python3 - <<'PYTHON'\nfrom hapg_agent.patches import hapostgres_handover\n{program}\nPYTHON",
             new Dictionary<string, string>()
         );
         Assert.True(code == 0, $"{what}: {output}");

@@ -9,11 +9,12 @@ public class HelperFailureTests
             """
             mkdir /tmp/upgrade && mkfifo /tmp/upgrade/settings.json
             timeout 60 python3 - <<'END'
-            import threading, hapostgres_metrics
-            threading.Thread(target=hapostgres_metrics.member, args=['/tmp/data'], daemon=True).start()
+            import threading
+            from hapg_agent.common import metrics
+            threading.Thread(target=metrics.member, args=['/tmp/data'], daemon=True).start()
             # This returns once the thread has opened the pipe. The thread then waits for its contents.
             with open('/tmp/upgrade/settings.json', 'w'):
-                print(hapostgres_metrics.member('/tmp/data'))
+                print(metrics.member('/tmp/data'))
             END
             """,
             "[]"
@@ -28,9 +29,8 @@ public class HelperFailureTests
             $$"""
             python3 - 2>/dev/null <<'END'
             import contextlib
-            from importlib.machinery import SourceFileLoader
             from unittest.mock import Mock, patch
-            watch = SourceFileLoader('watch', '/usr/local/bin/watch-postmaster').load_module()
+            from hapg_agent.member import postmaster as watch
             watch.Server.ready, watch.judge, watch.give_up = Mock(), Mock(), Mock()
             watch.pause = Mock(side_effect=range(20))
             with {{fault}}, contextlib.suppress(StopIteration):
@@ -39,6 +39,26 @@ public class HelperFailureTests
             END
             """,
             "False"
+        );
+
+    [Fact]
+    public Task A_task_that_fails_or_hangs_does_not_stop_the_others_in_its_process() =>
+        Prints(
+            """
+            PGBACKREST_CONFIG=/dev/null timeout 60 python3 - 2>/dev/null <<'END'
+            import os, runpy, sys, threading
+            from hapg_agent.member import heartbeat, postmaster, rejoin
+            attempts = threading.Semaphore(0)
+            rejoin.INTERVAL, rejoin.watch = 0, lambda _: attempts.release() + 'fails'
+            heartbeat.write_always = lambda _: threading.Event().wait()
+            def main(_):
+                print(attempts.acquire(), attempts.acquire(), flush=True)
+                os._exit(0)
+            postmaster.main, sys.argv[1:] = main, ['/tmp/data']
+            runpy.run_module('hapg_agent.member')
+            END
+            """,
+            "True True"
         );
 
     [Fact]

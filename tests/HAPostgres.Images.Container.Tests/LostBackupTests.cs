@@ -19,10 +19,10 @@ public class LostBackupTests
     private const string Functions = $$"""
         {{BackupScheduleTests.Functions}}
         {{Monitor}}
-        facts() { beside python3 /usr/local/bin/backup-schedule --facts >/tmp/facts.log || die "no facts"; }
-        fact() { python3 -c 'import json, sys; facts = json.load(open("/tmp/facts.log")); print(eval(sys.argv[1]))' "$1"; }
+        read_facts() { facts >/tmp/facts.log || die "no facts"; }
+        fact() { python3 -c 'import json, sys; facts = json.load(sys.stdin)["result"]["facts"]; print(eval(sys.argv[1]))' "$1" </tmp/facts.log; }
         expect_lost() { # LABEL...
-          facts
+          read_facts
           [[ $(fact 'facts["lossUnknown"] or " ".join(entry["label"] for entry in facts["lost"])') == "$*" ]] || die "expected to lose: $*"
         }
         labels() { backups | cut -d' ' -f1 | xargs; }
@@ -56,7 +56,7 @@ public class LostBackupTests
             repository_job backup.repository.facts
 
             stop
-            facts
+            read_facts
             [[ $(fact 'facts["lossUnknown"]') == *'Connection refused'* ]] || die "a failed read is not unknown"
             up
             HAPG_PLACE=second expect_lost

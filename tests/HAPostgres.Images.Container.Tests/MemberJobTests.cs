@@ -22,11 +22,11 @@ public class MemberJobTests
             segment=/var/lib/postgresql/data/pg_wal/$(sql "SELECT pg_walfile_name('$point')")
             pg_waldump -e "$point" "$segment" | tail -n 1 | grep -q 'a "b", ü' || die "no restore point at $point"
             [[ $(agent postgres.replication.followers | field) == '[]' ]] || die "followers"
-            [[ $(agent member.directory.last_position) == *'did not shut down cleanly'* ]] || die "a position of a running server"
+            [[ $(agent storage.directory.last_position) == *'did not shut down cleanly'* ]] || die "a position of a running server"
 
             stop
-            position=$(agent member.directory.last_position | field)
-            agent member.directory.disable_settings '{"names": ["SHOP.mode"]}' || die "not disabled"
+            position=$(agent storage.directory.last_position | field)
+            agent storage.directory.disable_settings '{"names": ["SHOP.mode"]}' || die "not disabled"
             up
             [[ $(sql "SELECT checkpoint_lsn - '0/0' FROM pg_control_checkpoint()") == "$position" ]] || die "the position $position"
             [[ $(sql "SELECT name FROM pg_file_settings WHERE sourcefile ~ 'auto'") == shop.model ]] || die "other settings remain"

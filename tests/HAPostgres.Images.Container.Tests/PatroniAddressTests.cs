@@ -6,7 +6,7 @@ public class PatroniAddressTests
     /// <summary>Patroni's way to connect, once it has made its client of etcd.</summary>
     private static readonly string s_connect = $$"""
         import socket
-        import hapostgres_addresses
+        from hapg_agent.patches import hapostgres_addresses
         import urllib3.util.connection
         from patroni.dcs.etcd3 import Etcd3
 

@@ -179,24 +179,18 @@ public class PoolerLimitTests
     public Task Shares_are_divided_as_specified() => PoolerScripts.Test("test_connection_shares.py");
 
     [LongTheory]
-    [InlineData("follow-leader")]
-    [InlineData("share-connections")]
-    public async Task The_health_check_fails_if_a_program_next_to_PgBouncer_cannot_run(string program)
+    [InlineData("follow-leader", "follow_leader.main = lambda *_: signal.pause()")]
+    [InlineData("share-connections", "share_connections.Governor.run = lambda _: 1 / 0")]
+    public async Task The_health_check_fails_if_a_program_next_to_PgBouncer_cannot_run(string program, string fault)
     {
         Dictionary<string, string> files = Certificates.Files(Example.Topology);
         files["/etc/pgbouncer/pgbouncer.ini"] = Example.Text("pgbouncer/pgbouncer.ini");
         files["/run/secrets/pgbouncer_password"] = "secret";
-        files[$"/usr/local/bin/{program}"] = """
-            import pathlib, sys
-            if sys.argv[1].endswith('.ini'):
-                pathlib.Path('/run/pgbouncer/limited.ini').write_text(pathlib.Path(sys.argv[1]).read_text())
-                print('written')
-            sys.exit('broken')
-            """;
+        files["/faults/sitecustomize.py"] = $"import signal\nfrom hapg_agent.pooler import follow_leader, share_connections\n{fault}\n";
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/pgbouncer:{ProductVersion.Text}",
             $$"""
-            entrypoint 2>/dev/null &
+            PYTHONPATH=/faults entrypoint 2>/dev/null &
             for try in {1..300}; do
               said=$(healthcheck 2>&1) && exit 1
               [[ $said != *"{{program}} is not running"* ]] || ! compgen -G '/run/pgbouncer/*.alive' || exit 0

@@ -21,11 +21,11 @@ public class PoolerLoadTests
         string output = await PooledServer.Run(
             topology,
             $$"""
-            export HAPG_AGENT={{AgentBundle.For("pooler.load.read")}}
+            export HAPG_AGENT={{AgentBundle.For("pgbouncer.load.read")}}
             base64 -d <<<"$HAPG_AGENT" >/tmp/agent.zip
             load() {
               PYTHONPATH=/tmp/agent.zip python3 -c 'import json; from hapg_agent.common.sql import Endpoint
-            from hapg_agent.pooler import load
+            from hapg_agent.pgbouncer import load
             print(json.dumps(load.read(Endpoint(host="127.0.0.1", port="6432", user="pgbouncer", password="secret", dbname="pgbouncer"))))'
             }
             console() { psql -XAtq "$pool user=pgbouncer dbname=pgbouncer" -c "$1"; }

@@ -12,23 +12,23 @@ public class ProcessLimitTests
     {
         await using MemberContainers containers = await MemberContainers.Open();
         string leader = await StartLeader(containers);
-        // The entrypoint starts the heartbeat only if backups are configured.
-        await ToolImage.Docker("exec", "--detach", leader, "heartbeat", "write", "/var/lib/postgresql/data");
+        // A member writes heartbeats only if backups are configured.
+        string[] member = ["python3", "-m", "hapg_agent.member", "/var/lib/postgresql/data"];
+        await ToolImage.Docker(["exec", "--detach", "--env=PGBACKREST_CONFIG=/dev/null", leader, .. member]);
         const string Rows = "psql -h /run/postgresql -p 5401 -d hapostgres -XAtc 'SELECT count(*) FROM heartbeat'";
         await MemberContainers.Until(leader, "the heartbeat starts", Rows);
-        // The heartbeat needs a new process only after its session has ended.
+        // The heartbeat must then log in again.
         await MemberContainers.Ask(leader, "pkill --full '^postgres: .* hapostgres hapostgres'");
 
         await Limit(leader, "1");
         int before = Loops(await MemberContainers.Log(leader));
-        // The loops take longer than the lock's lifetime, and than bash retries a fork.
+        // The loops take longer than the lock's lifetime.
         string log = await MemberContainers.UntilLog(leader, "eight more loops", text => Loops(text) >= before + 8);
         await Limit(leader, "-1");
 
         Assert.DoesNotContain("Unexpected exception", log, StringComparison.Ordinal);
-        Assert.Matches(@"watch\.sh: fork: Resource", log);
         await MemberContainers.Ask(leader, MemberContainers.Rest(1, "primary"));
-        await MemberContainers.Ask(leader, "pgrep --full 'rejoin/watch[.]sh' && pgrep --full 'watch-[p]ostmaster'");
+        await MemberContainers.Ask(leader, "pgrep --full '^perl .* hapg_agent[.]member'");
         string rows = await MemberContainers.Ask(leader, Rows);
         await MemberContainers.Until(leader, "the heartbeat continues", $"(($({Rows}) > {rows}))");
     }

@@ -10,7 +10,8 @@ public class RejoinCopyTests
 
     private const string LeaderSql = "psql -XAtq -p 5401 -v ON_ERROR_STOP=1";
     private const string Marker = "/var/lib/postgresql/data/marker";
-    private const string RunOnce = "PGBACKREST_STANZA= python3 /usr/local/lib/rejoin/rejoin.py /var/lib/postgresql/data 2>&1";
+    private const string RunOnce =
+        "PGBACKREST_STANZA= python3 -c 'from hapg_agent.member.rejoin import *; attempt(Path(\"/var/lib/postgresql/data\"))' 2>&1";
 
     private static readonly string s_replicaSql = $"psql -XAtq -p {5400 + DefaultPorts}";
 

@@ -12,15 +12,17 @@ public class RejoinFromRepositoryTests
         write() { for _ in $(seq "$1"); do sql 'INSERT INTO kept VALUES (0)'; sql 'SELECT pg_switch_wal()' >/dev/null; done; }
         away() { write "$1"; within 60 archived || die "not archived"; sql CHECKPOINT; write 1; sql CHECKPOINT; }
         rejoin() {
-          PYTHONPATH=/usr/local/lib/rejoin python3 - >>/tmp/rejoin.log 2>&1 <<END
-        import json, pathlib, local_wal, rejoin
-        def patroni(path, body=None):
-            pathlib.Path('/tmp', path).touch()
+          python3 - >>/tmp/rejoin.log 2>&1 <<END
+        import json, pathlib
+        from hapg_agent.common import patroni
+        from hapg_agent.member import local_wal, rejoin
+        def send(_, method, path, *arguments, **options):
+            pathlib.Path('/tmp' + path).touch()
             timeline = $(sql 'SELECT timeline_id FROM pg_control_checkpoint()')
-            return json.dumps({'role': 'replica', 'members': [{'role': 'leader', 'state': 'running', 'timeline': timeline}]})
-        rejoin.call_patroni = patroni
+            return 200, json.dumps({'role': 'replica', 'members': [{'role': 'leader', 'state': 'running', 'timeline': timeline}]})
+        patroni.Api.send = send
         local_wal.REPOSITORY_PATIENCE = ${1-120}
-        rejoin.main(pathlib.Path('$copy'))
+        rejoin.rejoin(pathlib.Path('$copy'))
         END
         }
         repository

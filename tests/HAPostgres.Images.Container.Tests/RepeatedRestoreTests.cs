@@ -44,7 +44,7 @@ public class RepeatedRestoreTests
 
             # The restore continues on another member after this one was restored.
             stop
-            restore 1 time "$target" && agent member.directory.retain '{"id": "1"}' || die "not retained a second time"
+            restore 1 time "$target" && agent storage.directory.retain '{"id": "1"}' || die "not retained a second time"
             listed 'data.before-1 data.before-1-again one one.before-1 one.before-1-again' "after retaining twice"
             echo done
             """

@@ -78,8 +78,7 @@ public class RepositoryFaultTests
             repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no backup"
             # A file may come after its successor, so young ones are not missed.
             find /var/lib/pgbackrest/archive -name '0*' -exec touch --date='1 hour ago' {} +
-            HAPG_FULL='' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='' beside python3 /usr/local/bin/backup-schedule --facts \
-              >/tmp/facts.log || die "no facts"
+            facts >/tmp/facts.log || die "no facts"
             grep -q '"gaps": \[\["00000001' /tmp/facts.log || die "the gap is not named: $(cat /tmp/facts.log)"
             verify || die "not verified: $(cat /tmp/verify.log)"
             echo done

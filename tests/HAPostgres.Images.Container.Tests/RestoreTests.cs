@@ -29,7 +29,7 @@ public class RestoreTests
             within 20 eval '! flock --nonblock /var/lib/postgresql true' || die "the directory is not locked"
             said=$(HAPG_LOCK_WAIT=1 restore 1 time "$target" 2>&1)
             [[ $? == 1 && $said == *"still in use"* && ! -e /var/lib/postgresql/data.before-1 ]] || die "it does not wait: $said"
-            said=$(HAPG_LOCK_WAIT=1 agent member.directory.retain '{"id": "1"}' 2>&1)
+            said=$(HAPG_LOCK_WAIT=1 agent storage.directory.retain '{"id": "1"}' 2>&1)
             [[ $said == *"still in use"* && ! -e /var/lib/postgresql/data.before-1 ]] || die "data in use was put aside: $said"
             kill $!
 
@@ -51,10 +51,7 @@ public class RestoreTests
             [[ ! -e /var/lib/pgbackrest/verify ]] || die "the copy is still there"
 
             # What the service says of it: nothing is missing, until a file is.
-            facts() {
-              HAPG_FULL='0 1 * * 0' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='0 1 * * 0' HAPG_KEEP_FULL=2 HAPG_KEEP_DAYS='' \
-                beside python3 /usr/local/bin/backup-schedule --facts
-            }
+            HAPG_FULL='0 1 * * 0' HAPG_VERIFY='0 1 * * 0'
             facts >/tmp/facts.log || die "no facts"
             [[ $(cat /tmp/facts.log) == *'"due": null, '*'"gaps": [], '*'"ok": true'* ]] || die "unexpected: $(cat /tmp/facts.log)"
             gone=$(find /var/lib/pgbackrest/archive -name '000000010000000000000003-*')
@@ -279,12 +276,12 @@ public class RestoreTests
             up
             [[ $(rows) == "1 1" ]] || die "after the third restore it holds $(rows)"
 
-            agent member.directory.discard >/tmp/discard.log || die "not discarded"
+            agent storage.directory.discard >/tmp/discard.log || die "not discarded"
             [[ $(ls $home) == $'data\none\ntwo' ]] || die "left: $(ls $home)"
             [[ $(rows) == "1 1" ]] || die "discarded what is in use"
             # Another member makes room for its copy, with all its places.
             stop
-            agent member.directory.retain '{"id": "4"}' || die "not put aside"
+            agent storage.directory.retain '{"id": "4"}' || die "not put aside"
             [[ $(ls $home) == $'data.before-4\none\none.before-4\ntwo\ntwo.before-4' && ! $(ls $home/one) ]] || die "aside: $(ls $home)"
             echo done
             """

@@ -119,7 +119,7 @@ public class StoppedPostmasterTests
     [Fact]
     public void The_computed_recovery_time_includes_a_stopped_postmaster()
     {
-        string program = File.ReadAllText(Path.Combine(Example.Root, "images/patroni/watch-postmaster.py"));
+        string program = File.ReadAllText(Path.Combine(Example.Root, "images/agent/hapg_agent/member/postmaster.py"));
         int pause = Constant("PAUSE");
         Assert.StartsWith(
             $"hang detection {pause + Constant("PATIENCE") + Constant("SECOND_TRY")}s + ",

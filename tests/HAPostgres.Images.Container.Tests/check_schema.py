@@ -26,5 +26,5 @@ for number, job in enumerate(json.loads(Path('/tests/jobs.json').read_text())):
     Path(sys.path[0]).write_bytes(base64.b64decode(job['bundle']))
     for request in job['requests']:
         check(importlib.import_module('hapg_agent.contract'), request)
-    for name in [name for name in sys.modules if name.startswith(('hapg_agent', 'hapostgres_repository', 'recovery_path'))]:
+    for name in [name for name in sys.modules if name.startswith('hapg_agent')]:
         assert sys.modules.pop(name).__file__.startswith(sys.path[0]), f'{name} was loaded from the image'

@@ -3,9 +3,9 @@ import contextlib
 import unittest
 from unittest import mock
 
-import archive_owner as owner
-from archive_owner import FREE, OTHERS, OURS
-from hapostgres_repository import OK, Archive, Database, Holdings, Unreadable
+from hapg_agent.repository import owner
+from hapg_agent.repository.contents import OK, Archive, Database, Holdings, Unreadable
+from hapg_agent.repository.owner import FREE, OTHERS, OURS
 
 
 def holdings(system_id=7, last='000000010000000000000004'):
@@ -47,7 +47,7 @@ class Record(unittest.TestCase):
             'system_id': lambda: 7,
         }.items():
             stack.enter_context(mock.patch.object(owner, name, value))
-        stack.enter_context(mock.patch.object(owner.repository, 'read', lambda patience: holdings(7)))
+        stack.enter_context(mock.patch.object(owner.contents, 'read', lambda patience: holdings(7)))
         stack.enter_context(mock.patch.object(owner.time, 'time', lambda: self.now))
         stack.enter_context(mock.patch.object(owner.time, 'sleep', self.sleep))
 
@@ -56,17 +56,17 @@ class Record(unittest.TestCase):
 
     def test_a_silent_archive_is_taken_over_no_earlier_than_stated(self):
         self.record = {'swarm': 'a'}
-        self.assertEqual(0, owner.take('b', 240))
+        self.assertTrue(owner.take('b', 240))
         self.assertEqual(({'swarm': 'b'}, 1240.0, [OURS]), (self.record, self.now, self.allowed))
 
     def test_an_archive_that_was_silent_for_long_is_taken_over_at_once(self):
         self.record, self.now = {'swarm': 'a'}, 5000.0
-        self.assertEqual((0, 5000.0), (owner.take('b', 240), self.now))
+        self.assertEqual((True, 5000.0), (owner.take('b', 240), self.now))
 
     def test_an_archive_into_which_another_writes_is_not_taken_over(self):
         self.record = {'swarm': 'a'}
         with mock.patch.object(owner.time, 'sleep', lambda s: (self.sleep(s), self.wal.append('b') if self.now > 1200 else None)):
-            self.assertEqual(owner.FOREIGN_WAL, owner.take('b', 240))
+            self.assertFalse(owner.take('b', 240))
         self.assertEqual(({'swarm': 'a'}, []), (self.record, self.allowed))
 
     def test_data_that_was_restored_makes_no_archive_ours(self):
@@ -84,7 +84,7 @@ class Record(unittest.TestCase):
             self.assertEqual(record, self.record)
 
     def test_what_cannot_be_read_is_nobodys(self):
-        with mock.patch.object(owner.repository, 'read', mock.Mock(side_effect=Unreadable)), self.assertRaises(Unreadable):
+        with mock.patch.object(owner.contents, 'read', mock.Mock(side_effect=Unreadable('timeout'))), self.assertRaises(Unreadable):
             owner.look('a')
         self.assertEqual({}, self.record)
 

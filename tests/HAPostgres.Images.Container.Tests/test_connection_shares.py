@@ -2,7 +2,7 @@
 import random
 import unittest
 
-from connection_shares import Budget, Pool, Role, pool_cap
+from hapg_agent.pooler.connection_shares import Budget, Pool, Role, pool_cap
 
 
 def pool(active=0, idle=0, waiting=0, capacity=25):

@@ -5,10 +5,10 @@ import tempfile
 import unittest
 from unittest import mock
 
-import backup_schedule
-import hapostgres_checksums as checksums
-import hapostgres_findings as findings
-from hapostgres_repository import (
+from hapg_agent.repository import schedule as backup_schedule
+from hapg_agent.repository import checksums
+from hapg_agent.repository import findings
+from hapg_agent.repository.contents import (
     BAD_FILES,
     BAD_WAL,
     Backup,
@@ -29,8 +29,8 @@ HELD = Holdings(
 class Checksums(unittest.TestCase):
     def check(self, *lines, archived=(WAL_PATH,)):
         answer = mock.Mock(returncode=0, stdout='\n'.join(f'2026-12-27 10:45:00.000 P01   INFO: {n}' for n in lines).encode(), stderr=b'')
-        with mock.patch.object(checksums, 'pgbackrest', return_value=answer), mock.patch.object(findings, 'read', return_value=HELD), \
-                mock.patch.object(checksums.repository, 'archived_files', return_value=archived):
+        with mock.patch.object(checksums, 'execute', return_value=answer), mock.patch.object(findings, 'read', return_value=HELD), \
+                mock.patch.object(checksums.contents, 'archived_files', return_value=archived):
             return checksums.check(60)
 
     def test_a_file_that_could_not_be_fetched_is_neither_bad_nor_good(self):
@@ -62,14 +62,14 @@ class Records(unittest.TestCase):
         home = self.enterContext(tempfile.TemporaryDirectory())
         self.enterContext(mock.patch.multiple(findings, HOME=home, RESULT=f'{home}/verified.json', PENDING=f'{home}/findings'))
         self.enterContext(mock.patch.dict(os.environ, PGBACKREST_STANZA='orders'))
-        self.enterContext(mock.patch.object(findings.repository, 'read', return_value=HELD))
+        self.enterContext(mock.patch.object(findings.contents, 'read', return_value=HELD))
 
     def test_a_finding_counts_while_it_cannot_be_written_into_the_repository(self):
         findings.note(LABEL, BAD_FILES, 'a "file"')
-        with mock.patch.object(findings.repository, 'ask', side_effect=Unreadable('a backup holds the lock')):
+        with mock.patch.object(findings.pgbackrest, 'ask', side_effect=Unreadable('a backup holds the lock')):
             findings.publish(HELD)
         self.assertEqual([], findings.read().restorable)
-        with mock.patch.object(findings.repository, 'ask') as ask:
+        with mock.patch.object(findings.pgbackrest, 'ask') as ask:
             findings.publish(HELD)
         ask.assert_called_once_with(f'--set={LABEL}', '--annotation=bad-files=a  file', 'annotate')
         self.assertEqual({}, findings.pending())

@@ -10,10 +10,10 @@ import time
 import unittest
 from unittest import mock
 
-import follow_leader
-import import_route
-import pooler_console
-from follow_leader import Leader, judge
+from hapg_agent.pooler import follow_leader
+from hapg_agent.pooler import import_route
+from hapg_agent.pooler import console as pooler_console
+from hapg_agent.pooler.follow_leader import Leader, judge
 
 HEAD = '1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_check_status srv_check_result\n'
 
@@ -29,7 +29,7 @@ def state(a, b, address=A.address):
 
 def between_two(a, b, leader):
     """Both members pass their checks, with these messages."""
-    with mock.patch('follow_leader.ask_proxy', return_value=f'# pxname,svname,last_chk,\nprimary,a,{a},\nprimary,b,{b},\n\n'):
+    with mock.patch('hapg_agent.pooler.follow_leader.ask_proxy', return_value=f'# pxname,svname,last_chk,\nprimary,a,{a},\nprimary,b,{b},\n\n'):
         return judge(state(LEADS, LEADS), leader)
 
 
@@ -144,7 +144,7 @@ class Import(unittest.TestCase):
             'SHOW DATABASES': [{'name': 'shop', 'host': 'import'}, {'name': 'other', 'host': 'leader'}],
             'SHOW POOLS': [{'database': database, 'pool_mode': mode, 'sv_active': '1', 'sv_login': '0'} for database, mode in pools],
         }
-        with socket.create_server(('127.0.0.1', 0)) as listener, mock.patch('import_route.Session') as session:
+        with socket.create_server(('127.0.0.1', 0)) as listener, mock.patch('hapg_agent.pooler.import_route.Session') as session:
             session().__enter__().run = tables.get
             with socket.create_connection(listener.getsockname()) as pooler, listener.accept()[0] as service:
                 service.sendall(word)

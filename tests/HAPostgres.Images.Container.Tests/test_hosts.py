@@ -4,9 +4,9 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import run
 from hapg_agent.host import engine, networking
-from hapg_agent.postgres.session import Session
 
 RULES = '-A PREROUTING -m addrtype --dst-type LOCAL -j DOCKER\n-A FORWARD -j DOCKER-USER\n'
 

@@ -4,10 +4,10 @@ import subprocess
 import unittest
 from unittest import mock
 
-import backup_schedule
-import hapostgres_members as members
-from hapostgres_members import Member
-from hapostgres_repository_service import Interrupted
+from hapg_agent.repository import schedule as backup_schedule
+from hapg_agent.repository import members
+from hapg_agent.repository.members import Member
+from hapg_agent.repository.service import Interrupted
 
 LEADER, REPLICA, RESTARTED = Member(True, 'first'), Member(False, 'first'), Member(False, 'second')
 BEFORE = {'a.orders': LEADER, 'b.orders': REPLICA, 'c.orders': REPLICA}

@@ -1,9 +1,9 @@
 """Which missing backups are lost, and for how long a loss is reported."""
 import unittest
 
-from hapostgres_inventory import DAY, compare
-from hapostgres_repository import BAD_FILES, Backup, Database, Holdings
-from hapostgres_retention import Retention
+from hapg_agent.repository.contents import BAD_FILES, Backup, Database, Holdings
+from hapg_agent.repository.inventory import DAY, compare
+from hapg_agent.repository.retention import Retention
 
 TWO = Retention(2, None)
 

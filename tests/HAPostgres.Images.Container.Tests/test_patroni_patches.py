@@ -9,8 +9,8 @@ import unittest
 from pathlib import Path
 from unittest.mock import MagicMock, patch
 
-import hapostgres_addresses
-import hapostgres_handover
+from hapg_agent.patches import hapostgres_addresses
+from hapg_agent.patches import hapostgres_handover
 import patroni.postgresql  # Must precede the other modules because of circular imports.
 from patroni import api, global_config, ha, thread_pool, utils
 from patroni.__main__ import Patroni
@@ -78,7 +78,7 @@ class Patches(unittest.TestCase):
             node.cluster.is_unlocked.return_value = unlocked
             node.cluster.get_member.return_value = key and Member(0, 'former', key[0], {'state': key[1]})
             hapostgres_addresses.start()
-            with patch('socket.getaddrinfo', side_effect=lookup), patch('hapostgres_addresses.LOOKUP_SECONDS', 60):
+            with patch('socket.getaddrinfo', side_effect=lookup), patch('hapg_agent.patches.hapostgres_addresses.LOOKUP_SECONDS', 60):
                 ha.Ha.fetch_node_status(node, member)
             timeout = node.patroni.request.call_args.kwargs['timeout']
             return getattr(timeout, 'connect_timeout', timeout)

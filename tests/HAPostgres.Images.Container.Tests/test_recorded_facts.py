@@ -3,8 +3,8 @@ import json
 import unittest
 from unittest import mock
 
-import hapostgres_recorded_facts as record
-from hapostgres_repository import Unreadable
+from hapg_agent.repository import recorded_facts as record
+from hapg_agent.repository.contents import Unreadable
 
 
 def recorded(inputs, facts):

@@ -1,14 +1,9 @@
 """Which backup a restore begins with, and which timeline it follows."""
-import importlib.machinery
-import importlib.util
 import unittest
 from unittest import mock
 
-from hapostgres_repository import Archive, Backup, Database, Holdings, Switch, Unreadable
-
-loader = importlib.machinery.SourceFileLoader('recovery_path', '/usr/local/bin/recovery-path')
-path = importlib.util.module_from_spec(importlib.util.spec_from_loader(loader.name, loader))
-loader.exec_module(path)
+from hapg_agent.repository import recovery_path as path
+from hapg_agent.repository.contents import Archive, Backup, Database, Holdings, Switch, Unreadable
 
 PROMOTION = path.PROMOTION
 # A restore to a time began timeline 2, a failover 3, and another restore 4, from where 1 was.
@@ -105,14 +100,14 @@ class Plan(unittest.TestCase):
         names = {number + 1: f'backup-{number + 1}' for number in range(len(answers))}
         patches = {
             'known': mock.Mock(return_value=names),
-            'use': mock.Mock(),
+            'pgbackrest': mock.Mock(),
             'server_version': mock.Mock(return_value='17.6'),
             'archive_of': lambda held: path.Archive(
                 'archive', held.archives[0].last, {2: [Switch(1, 200, PROMOTION)]} if held.archives[0].last[7] == '2' else {}
             ),
         }
         space = mock.Mock(f_bavail=free, f_frsize=1)
-        with mock.patch.multiple(path, **patches), mock.patch.object(path.repository, 'read', side_effect=answers), \
+        with mock.patch.multiple(path, **patches), mock.patch.object(path.contents, 'read', side_effect=answers), \
                 mock.patch.object(path.os, 'statvfs', return_value=space):
             return path.plan(kind, target, label, excluded)
 
@@ -166,7 +161,7 @@ class Plan(unittest.TestCase):
         self.assertEqual('backup-2', self.plan(behind, ahead)['repository'])
         self.assertEqual('backup-1', self.plan(ahead, ahead)['repository'])
         for both in ((behind, ahead), (ahead, behind)):
-            self.assertEqual(2, self.plan(*both)['lastTimeline'])
+            self.assertEqual(2, self.plan(*both)['last_timeline'])
 
     def test_the_end_of_the_archive_is_not_known_while_a_repository_cannot_be_read(self):
         held, away = holdings(self.good), Unreadable('no route to host')

@@ -1,9 +1,9 @@
-"""What `pgbackrest info` writes, as it was seen of version 2.55.1, and what hapostgres_repository makes of it."""
+"""What `pgbackrest info` writes, as it was seen of version 2.55.1, and what repository.contents makes of it."""
 import copy
 import json
 import unittest
 
-from hapostgres_repository import NO_BACKUP, OK, Archive, DamagedFile, Switch, Unreadable, damage, leads_to, parse, position, switches
+from hapg_agent.repository.contents import NO_BACKUP, OK, Archive, DamagedFile, Switch, Unreadable, damage, leads_to, parse, position, switches
 
 FULL = {
     'archive': {'start': '000000010000000000000002', 'stop': '000000010000000000000002'},

@@ -6,13 +6,14 @@ import subprocess
 import time
 import unittest
 
-import backup_schedule
-import hapostgres_inventory as inventory
-from backup_schedule import Due, due, gaps, options_of, step, wal_name
-from hapostgres_repository import BAD_DATA, BAD_FILES, MISSING, NO_BACKUP, OK
-from hapostgres_repository import Archive, Backup, Database, Holdings, Switch, Unreadable, leads_to
-from hapostgres_repository_service import NotDone
-from hapostgres_retention import Retention, Room, missing_room, size_of, unneeded
+from hapg_agent.common.wal import file_name as wal_name
+from hapg_agent.repository import schedule as backup_schedule
+from hapg_agent.repository import inventory
+from hapg_agent.repository.contents import BAD_DATA, BAD_FILES, MISSING, NO_BACKUP, OK
+from hapg_agent.repository.contents import Archive, Backup, Database, Holdings, Switch, Unreadable, leads_to
+from hapg_agent.repository.retention import Retention, Room, missing_room, size_of, unneeded
+from hapg_agent.repository.schedule import Due, due, gaps, options_of, step
+from hapg_agent.repository.service import NotDone
 
 HOUR, DAY = 3600, 86400
 

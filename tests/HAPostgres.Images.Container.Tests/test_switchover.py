@@ -8,7 +8,7 @@ from unittest import mock
 
 from hapg_agent.common.system import Failure
 from hapg_agent.patroni.switchover import Switchover
-from hapg_agent.pooler import control, transactions
+from hapg_agent.pgbouncer import pause, transactions
 from hapg_agent.postgres import replay, work
 from replay_servers import CLUSTER, Servers, server
 
@@ -156,7 +156,7 @@ class Delays(Preparation):
         self.enterContext(mock.patch.object(transactions, 'active_servers', return_value={(pooled, 'report')}))
 
         with contextlib.closing(transactions.PooledTransactions(CLUSTER, ['a'], [])) as unconfirmed:
-            with mock.patch.object(control, 'DRAIN', 0.5), self.assertRaisesRegex(Failure, f'end: process {pooled} of role report'):
+            with mock.patch.object(pause, 'DRAIN', 0.5), self.assertRaisesRegex(Failure, f'end: process {pooled} of role report'):
                 unconfirmed.wait()
         with contextlib.closing(transactions.PooledTransactions(CLUSTER, ['a'], confirmed)) as accepted:
             warnings: list[str] = []

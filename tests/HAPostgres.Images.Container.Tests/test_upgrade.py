@@ -14,9 +14,9 @@ from unittest import mock
 from hapg_agent.common.disk import remove
 from hapg_agent.common.server import CHECKPOINT, SYSTEM_ID
 from hapg_agent.common.system import Failure, retry, run
-from hapg_agent.member import installation
-from hapg_agent.member.directory import DATA, HOME
-from hapg_agent.pooler import control as poolers
+from hapg_agent.pgbouncer import control, pause
+from hapg_agent.storage import installation
+from hapg_agent.storage.directory import DATA, HOME
 from hapg_agent.upgrade import checks, completion, member, rehearsal, relink, shutdown, slots, sql
 from hapg_agent.upgrade.server import old_server
 from hapg_agent.upgrade.settings import WORK, Settings
@@ -201,7 +201,7 @@ class Poolers(unittest.TestCase):
         self.addCleanup(pooler.kill)
         self.cluster = mock.Mock(**{'poolers.tasks': '127.0.0.1'})
         self.console = sql.Connector(host='127.0.0.1', port='6432', dbname='pgbouncer', user='postgres')
-        self.enterContext(mock.patch.object(poolers, 'console', return_value=self.console))
+        self.enterContext(mock.patch.object(control, 'console', return_value=self.console))
         retry(self.state, 120)
         self.enterContext(mock.patch.object(shutdown, 'Store')).return_value.patroni.return_value = '{"pause": true}'
         self.enterContext(mock.patch.object(sql, 'remote', return_value=SERVER))
@@ -218,7 +218,7 @@ class Poolers(unittest.TestCase):
             client.run('BEGIN')
             self.assert_failure('long-running transactions', paused='no')
             client.run('COMMIT')
-        self.enterContext(mock.patch.object(poolers, 'DRAIN', 120))
+        self.enterContext(mock.patch.object(pause, 'DRAIN', 120))
         execute("BEGIN; PREPARE TRANSACTION 'late'")
         self.assert_failure('prepared transactions', paused='no')
         execute("ROLLBACK PREPARED 'late'")

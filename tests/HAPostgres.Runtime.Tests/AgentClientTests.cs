@@ -93,8 +93,8 @@ public class AgentClientTests
     public async Task A_long_request_reaches_the_agent()
     {
         const string Echo = """
-            from hapg_agent.etcd import client
-            client.Client.get = lambda self, key: (key, 0)
+            from hapg_agent.common import etcd
+            etcd.Client.get = lambda self, key: (key, 0)
             """;
         Assert.Equal(s_long, (await LocalAgent.RunAsync(s_read with { Key = s_long }, Echo)).Value);
     }

@@ -167,8 +167,9 @@ public class ElectionModelTests
         // The request only carries the agent's modules. Its function is replaced.
         string setup = $$"""
             import json, pathlib, types
-            from hapg_agent.election import comparison, jobs, record, voters, witness
-            from hapg_agent.etcd.client import encode
+            from hapg_agent.common.etcd import encode
+            from hapg_agent.election import comparison, record, voters, witness
+            from hapg_agent.patroni import election as jobs
             MEMBERS, TERM, real_read = {{JsonSerializer.Serialize(s_members)}}, {{Term}}, jobs.read
             def report(value):
                 return value | {'error': '', 'system': '', 'members': MEMBERS}
@@ -186,6 +187,6 @@ public class ElectionModelTests
         Assert.Equal(real.Value, all.Select(simulate));
     }
 
-    [AgentJob("evaluate", "election.jobs.read")]
+    [AgentJob("evaluate", "patroni.election.read")]
     private sealed record Evaluate(string File) : IAgentRequest<string[]>;
 }

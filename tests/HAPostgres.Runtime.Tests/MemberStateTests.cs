@@ -15,7 +15,7 @@ public class MemberStateTests
     {
         string setup = $$"""
             import json
-            from hapg_agent import network
+            from hapg_agent.common import https
             from hapg_agent.etcd import health, snapshot
             first, second = '10276657743932975437', '10501334649042878790'
             responses = {
@@ -29,7 +29,7 @@ public class MemberStateTests
                 },
                 'kv/range': {},
             }
-            network.request = lambda method, url, *_: (200, json.dumps(responses[url.split('/v3/')[1]])) if '//e1.' in url else (503, '')
+            https.request = lambda method, url, *_: (200, json.dumps(responses[url.split('/v3/')[1]])) if '//e1.' in url else (503, '')
             snapshot.learners = lambda url, size: [int(first), int(second)]
             health.retry = lambda work, seconds: work()
             """;
@@ -50,12 +50,13 @@ public class MemberStateTests
         const string Setup = """
             import json
             from hapg_agent import network
+            from hapg_agent.common import https
             def request(method, url, *_):
                 role, _, state = url.removeprefix('https://').partition('.')[0].partition('-')
                 if not state:
                     raise OSError('no response')
                 return (200, json.dumps({'role': role, 'state': state})) if url.endswith('/patroni') else (502, '')
-            network.request = request
+            https.request = request
             network.refuses = lambda host, port: host.startswith('down') or (host.startswith('orphan') and port != 5432)
             """;
         string[] leaders = ["primary-running", "master-running", "standby_leader-running"];

@@ -32,15 +32,14 @@ public class PatroniApiTests
         });
 
     [Theory]
-    [InlineData("network.Unreachable", PatroniApi.NotSent)]
+    [InlineData("https.Unreachable", PatroniApi.NotSent)]
     [InlineData("TimeoutError", "failed")]
     public async Task A_request_counts_as_not_sent_only_if_every_connection_failed(string firstError, string code)
     {
         string setup = $"""
             from unittest import mock
-            from hapg_agent import network
-            from hapg_agent.patroni import api
-            api.send = mock.Mock(side_effect=[{firstError}('first'), network.Unreachable('second')])
+            from hapg_agent.common import https, patroni
+            patroni.Api.send = mock.Mock(side_effect=[{firstError}('first'), https.Unreachable('second')])
             """;
 
         var result = await LocalAgent.RunAsync(new PatroniApi.Request(["a", "b"], Each: false, "PATCH", "/config", "{}", 5), setup);

@@ -1,1 +1,1 @@
-"""The jobs and probes that hapg runs in the cluster. docs/contributing/agent.md describes the contract."""
+"""The Python code of the images, and the jobs that hapg runs in the cluster. See docs/contributing/agent.md."""

@@ -3,6 +3,8 @@ import dataclasses
 from pathlib import Path
 
 from hapg_agent.common import sql
+from hapg_agent.common.etcd import Client
+from hapg_agent.common.patroni import Api
 from hapg_agent.common.system import SECRETS, TIME_SCALE, Failure, secret, wait_until
 
 # DDL that waits for a lock blocks all later queries on the same object.
@@ -52,6 +54,12 @@ class Cluster:
 
     def host(self, service: str) -> str:
         return f'{service}.{self.domain}'
+
+    def etcd(self, *members: str) -> Client:
+        return Client([f'https://{self.host(member)}:{self.etcd_port}' for member in members])
+
+    def patroni(self, member: str) -> Api:
+        return Api(self.host(member), self.rest_port, self.rest_user)
 
     def as_monitor(self, host: str, port: int) -> sql.Endpoint:
         return login(host, port, self.monitor_user, 'monitor_password').replace(dbname=self.monitor_user)

@@ -1,5 +1,4 @@
 """Sends a test alert or a heartbeat through the bundled Alertmanager, and waits until every destination has accepted a notification."""
-import base64
 import collections
 import datetime
 import json
@@ -8,9 +7,9 @@ import secrets
 import time
 from typing import Any
 
-from hapg_agent import network
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.system import Failure, secret, wait_until
+from hapg_agent.common import https
+from hapg_agent.common.system import Failure, wait_until
 
 COUNTER = re.compile(r'(?m)^alertmanager_(notification\w+)_total\{integration="(\w+)",receiver_name=(".*")\} (\S+)$')
 STARTED, FINISHED, FAILED = 'notifications', 'notification_requests', 'notification_requests_failed'
@@ -43,12 +42,11 @@ def send_heartbeat(address: str, user: str, timeout: float) -> None:
 
 class Alertmanager:
     def __init__(self, address: str, user: str) -> None:
-        login = base64.b64encode(f"{user}:{secret('prometheus_password')}".encode()).decode()
-        self.headers = {'Authorization': f'Basic {login}', 'Content-Type': 'application/json'}
+        self.headers = https.basic_login(user, 'prometheus_password') | {'Content-Type': 'application/json'}
         self.address = address
 
     def call(self, path: str, body: str = '') -> str:
-        status, text = network.request('POST' if body else 'GET', f'https://{self.address}/alertmanager/{path}', body, 10, **self.headers)
+        status, text = https.request('POST' if body else 'GET', f'https://{self.address}/alertmanager/{path}', body, 10, self.headers)
         if status != 200:
             raise Failure(f'Alertmanager returned status {status}: {text}')
         return text

@@ -7,17 +7,16 @@ from hapg_agent import contract
 from hapg_agent.backup import catalog
 from hapg_agent.common.system import background
 from hapg_agent.database import live
-from hapg_agent.election import jobs
 from hapg_agent.etcd import health, membership
 from hapg_agent.host import usage
 from hapg_agent.importer import client
-from hapg_agent.patroni import api
-from hapg_agent.pooler import control
+from hapg_agent.patroni import api, election
+from hapg_agent.pgbouncer import control
 from hapg_agent.postgres import access, activity, facts, objects, replication, settings, work
 
 # These imports determine which modules hapg sends.
 __all__ = [
-    'access', 'activity', 'api', 'catalog', 'client', 'control', 'facts', 'health', 'jobs', 'live', 'membership', 'objects',
+    'access', 'activity', 'api', 'catalog', 'client', 'control', 'election', 'facts', 'health', 'live', 'membership', 'objects',
     'replication', 'settings', 'usage', 'work',
 ]
 

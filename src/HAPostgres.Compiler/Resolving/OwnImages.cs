@@ -29,9 +29,6 @@ internal static class OwnImages
 
     private const string Root = "images/";
 
-    /// <summary>The parts of the agent that the Patroni image contains.</summary>
-    private static readonly string[] s_agentParts = ["agent/hapg_agent/common/", "agent/hapg_agent/election/"];
-
     /// <summary>The file that Patroni's image gets the packages of a cluster's extensions from.</summary>
     private const string Packages = "patroni/packages";
 
@@ -141,13 +138,19 @@ internal static class OwnImages
             .ToDictionary(static n => n.Replace('\\', '/').Substring(Root.Length), StringComparer.Ordinal);
         string TextOf(string path) =>
             Text(assembly, resources[path]) + (path == Packages ? packages : "") + (path == Source ? SourceLine(pgdg) : "");
-        bool shares = TextOf($"{kind}/Dockerfile").Contains("COPY shared/");
+        string dockerfile = TextOf($"{kind}/Dockerfile");
+        // An image contains only the parts of the agent that its Dockerfile names.
+        string[] parts =
+        [
+            kind + "/",
+            .. dockerfile.Contains("COPY shared/") ? ["shared/"] : Array.Empty<string>(),
+            .. dockerfile
+                .Split(' ')
+                .Where(static w => w.StartsWith("agent/", StringComparison.Ordinal))
+                .Select(static w => w.Split('*')[0]),
+        ];
         IEnumerable<string> lines = resources
-            .Where(t =>
-                t.Key.StartsWith(kind + "/", StringComparison.Ordinal)
-                || (shares && t.Key.StartsWith("shared/", StringComparison.Ordinal))
-                || (kind == "patroni" && s_agentParts.Any(part => t.Key.StartsWith(part, StringComparison.Ordinal)))
-            )
+            .Where(t => parts.Any(part => t.Key.StartsWith(part, StringComparison.Ordinal)))
             .OrderBy(static t => t.Key, StringComparer.Ordinal)
             .Select(t => $"{Hash(TextOf(t.Key))}  {t.Key}\n");
         return Hash(string.Concat(lines)).Substring(0, 12);

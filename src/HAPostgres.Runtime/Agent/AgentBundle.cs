@@ -36,7 +36,9 @@ internal static class AgentBundle
         return Convert.ToBase64String(bytes.ToArray());
     }
 
-    /// <summary>Adds a module, its packages and its imports. An import must be absolute, unindented and on one line.</summary>
+    /// <summary>
+    /// Adds a module, the SQL file of the same name, its packages and its imports. An import must be absolute, unindented and on one line.
+    /// </summary>
     private static void Collect(string name, SortedDictionary<string, string> sources)
     {
         if (name.LastIndexOf('.') is > 0 and int dot)
@@ -46,6 +48,8 @@ internal static class AgentBundle
         if (sources.ContainsKey(path) || !s_files.TryGetValue(path, out string? resource))
             return;
         sources[path] = EmbeddedFile.Read(resource);
+        if (s_files.TryGetValue($"{stem}.sql", out string? sql))
+            sources[$"{stem}.sql"] = EmbeddedFile.Read(sql);
         foreach (string[] words in sources[path].Split('\n').Select(static line => line.Split(' ', ',')))
         {
             if (words is ["import", var module, ..])

@@ -54,6 +54,6 @@ internal sealed record ClusterRecord(
             Obstacles = Obstacles.ExceptBy(members, static o => o.Key).ToDictionary(),
         };
 
-    [AgentJob("record", "election.jobs.read", Reads = true)]
+    [AgentJob("record", "patroni.election.read", Reads = true)]
     internal sealed record Request(string[] Members, string Prefix) : IAgentRequest<ClusterRecord>;
 }

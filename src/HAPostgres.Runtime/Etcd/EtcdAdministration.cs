@@ -95,10 +95,10 @@ internal sealed class EtcdAdministration(CommandContext context)
     [AgentJob("free-room", "etcd.health.free_space")]
     internal sealed record FreeSpace(IReadOnlyCollection<string> Members) : IAgentRequest<Done>;
 
-    [AgentJob("read-key", "etcd.client.read", Reads = true)]
+    [AgentJob("read-key", "etcd.keys.read", Reads = true)]
     internal sealed record ReadKey(string[] Members, string Key, double Patience) : IAgentRequest<string>;
 
-    [AgentJob("write-key", "etcd.client.write")]
+    [AgentJob("write-key", "etcd.keys.write")]
     internal sealed record WriteKey(string[] Members, string Key, string Value, double Patience) : IAgentRequest<Done>;
 
     [AgentJob("clear-keys", "patroni.keys.clear")]

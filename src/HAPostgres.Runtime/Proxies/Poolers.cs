@@ -43,7 +43,7 @@ internal static class Poolers
         ];
     }
 
-    [AgentJob("poolers", "pooler.control.states")]
+    [AgentJob("poolers", "pgbouncer.control.states")]
     internal sealed record Request(bool Resume) : IAgentRequest<Readings<Reading>>
     {
         bool IAgentRequest<Readings<Reading>>.Reads => !Resume;

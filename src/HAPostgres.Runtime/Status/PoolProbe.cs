@@ -42,7 +42,7 @@ internal static class PoolProbe
             yield return $"the pooler on {host}: not found in the application network's DNS (it may not be healthy yet)";
     }
 
-    [AgentJob("pools", "pooler.control.pools", Reads = true)]
+    [AgentJob("pools", "pgbouncer.control.pools", Reads = true)]
     internal sealed record Request : IAgentRequest<Readings<Pool[]>>;
 
     internal sealed record Pool(

@@ -2,13 +2,11 @@
 import json
 import re
 import time
-from pathlib import Path
 from typing import Any
 
-from hapg_agent.backup.repository import pgbackrest, stanza
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.system import SECRETS, Failure, Json, execute, in_parallel
-from hapg_agent.postgres.replication import past_timelines
+from hapg_agent.common import pgbackrest, wal
+from hapg_agent.common.system import SECRETS, Failure, Json, in_parallel
 
 
 def parse(info: str) -> Any:
@@ -22,10 +20,11 @@ def ask(cluster: Cluster, repository: str, number: int, port: int, *arguments: s
         '': cluster.host(repository), '-type': 'tls', '-port': port, '-ca-file': SECRETS / 'ca.crt',
         '-cert-file': SECRETS / 'backup-client.crt', '-key-file': SECRETS / 'backup-client.key',
     }
-    return execute(
-        'pgbackrest', '--no-config', '--log-level-file=off', '--log-level-console=off', '--log-level-stderr=error',
-        '--io-timeout=10', f'--repo={number}', *(f'--repo{number}-host{option}={value}' for option, value in options.items()), *arguments,
+    result = pgbackrest.execute(
+        '--no-config', '--log-level-file=off', *pgbackrest.QUIET, '--io-timeout=10', f'--repo={number}',
+        *(f'--repo{number}-host{option}={value}' for option, value in options.items()), *arguments,
     )
+    return result.returncode, result.stdout.decode(errors='replace'), result.stderr.decode(errors='replace')
 
 
 def read(cluster: Cluster, stanza: str, repositories: list[str], port: int) -> list[object]:
@@ -38,7 +37,7 @@ def read(cluster: Cluster, stanza: str, repositories: list[str], port: int) -> l
 
 
 def recorded_facts(cluster: Cluster, stanza: str, repository: str, number: int, port: int) -> Json:
-    """Reads the file of hapostgres_recorded_facts.py, which exists only while the repository accepts this cluster's WAL."""
+    """Reads the file of repository/recorded_facts.py, which exists only while the repository accepts this cluster's WAL."""
     location = f'--repo{number}-type=posix', f'--repo{number}-path=/dev/shm'
     status, output, error = ask(cluster, repository, number, port, f'--stanza={stanza}', *location, '--raw', 'repo-get', 'facts.json')
     if status or (record := json.loads(output))['expires'] < time.time():
@@ -49,16 +48,18 @@ def recorded_facts(cluster: Cluster, stanza: str, repository: str, number: int, 
 def timelines(stanza: str, archive: str = '') -> list[int]:
     """Without an archive, includes those of earlier database clusters."""
     location = [f'archive/{stanza}/{archive}'] if archive else ['--recurse', f'archive/{stanza}']
-    files = pgbackrest(f'--stanza={stanza}', '--filter=[.]history$', 'repo-ls', *location)
+    files = pgbackrest.run(f'--stanza={stanza}', '--filter=[.]history$', 'repo-ls', *location)
     return [int(number, 16) for number in re.findall(r'([0-9A-F]{8})\.history', files)]
 
 
 def last_timeline() -> int:
-    return max(timelines(stanza()), default=1)
+    pgbackrest.load_credentials()
+    return max(timelines(pgbackrest.stanza()), default=1)
 
 
 def archive_end(stanza: str) -> Json:
-    if not (found := parse(pgbackrest(f'--stanza={stanza}', '--output=json', 'info'))):
+    pgbackrest.load_credentials()
+    if not (found := parse(pgbackrest.run(f'--stanza={stanza}', '--output=json', 'info'))):
         raise Failure('the repository has no stanza')
     if not (archives := [archive for archive in found[0]['archive'] if archive['max']]):
         errors = [repository['status']['message'] for repository in found[0]['repo']]
@@ -69,16 +70,17 @@ def archive_end(stanza: str) -> Json:
     system = next(database['system-id'] for database in found[0]['db'] if database['id'] == newest['database']['id'])
     path = f"archive/{stanza}/{newest['id']}"
     # A restore archives the history of its timeline before any WAL.
-    timeline = max([int(newest['max'][:8], 16), *timelines(stanza, newest['id'])])
-    history = pgbackrest(f'--stanza={stanza}', 'repo-get', f'{path}/{timeline:08X}.history') if timeline > 1 else ''
-    return {'system': str(system), 'newest': newest['max'], 'timeline': timeline, 'past': past_timelines(history)}
+    timeline = max([wal.timeline_of(newest['max']), *timelines(stanza, newest['id'])])
+    history = pgbackrest.run(f'--stanza={stanza}', 'repo-get', f'{path}/{wal.history_name(timeline)}') if timeline > 1 else ''
+    return {'system': str(system), 'newest': newest['max'], 'timeline': timeline, 'past': wal.ends(history)}
 
 
 def annotate(note: str) -> None:
     """Adds KEY=VALUE to the newest undamaged full backup. With a quote in the key, pgBackRest 2.45 to 2.55 loses its list of backups."""
-    if Path(f'/var/lib/pgbackrest/lock/{stanza()}.stop').exists():
+    if pgbackrest.is_stopped():
         raise Failure('the archive belongs to another cluster')
-    (found,) = parse(pgbackrest('--output=json', 'info'))
+    pgbackrest.load_credentials()
+    (found,) = parse(pgbackrest.run('--output=json', 'info'))
     for repository in found['repo']:
         # Only the codes 1 to 3 mean that there is no backup.
         if repository['status']['code'] > 3:
@@ -87,7 +89,7 @@ def annotate(note: str) -> None:
         raise Failure('the first full backup has not finished yet')
     for _ in range(60):
         try:
-            pgbackrest(f'--set={max(full)}', f'--annotation={note}', 'annotate')
+            pgbackrest.run(f'--set={max(full)}', f'--annotation={note}', 'annotate')
             return
         except Failure as failure:
             if failure.code != 'locked':

@@ -1,1 +1,1 @@
-"""Code that the Patroni image also contains, for scheduled verifications. A change here restarts the members."""
+"""The clients of other programs, and shared helpers. The Patroni image contains them, so a change here restarts the members."""

@@ -6,7 +6,7 @@ import re
 import struct
 from pathlib import Path
 
-from hapg_agent.common import disk, server, sql
+from hapg_agent.common import disk, server, wal
 from hapg_agent.common.system import Failure, Json, describe, run
 
 # While this file exists, Patroni replaces the data instead of starting it (hapostgres_rewind.py).
@@ -37,15 +37,14 @@ def latest_timeline(data: Path) -> int:
     return max((int(file.stem, 16) for file in data.glob(f"pg_wal/{'[0-9A-F]' * 8}.history")), default=1)
 
 
-def file_name(timeline: int, segment: int, segment_size: int) -> str:
-    high, low = divmod(segment, (1 << 32) // segment_size)
-    return f'{timeline:08X}{high:08X}{low:08X}'
+def forks(data: Path, timeline: int) -> list[str]:
+    return wal.forks(disk.read(data / 'pg_wal' / wal.history_name(timeline)))
 
 
 def position_in(line: str) -> int:
     """Returns the position of the record in a line of pg_waldump, or 0."""
     found = re.search(r'lsn: (\w+/\w+)', line)
-    return sql.position(found[1]) if found else 0
+    return wal.position(found[1]) if found else 0
 
 
 def saved_configuration(data: Path) -> Json | None:
@@ -59,19 +58,19 @@ def saved_configuration(data: Path) -> Json | None:
 def is_written(segment: Path, size: int) -> bool:
     """A recycled or preallocated segment has another address in its header than in its name."""
     with segment.open('rb') as file:
-        return file.read(16)[8:] == struct.pack('=Q', (int(segment.name[8:16], 16) << 32) + int(segment.name[16:], 16) * size)
+        return file.read(16)[8:] == struct.pack('=Q', wal.segment_of(segment.name, size) * size)
 
 
-def last_record(wal: Path, segment_size: int) -> tuple[int, int]:
+def last_record(directory: Path, segment_size: int) -> tuple[int, int]:
     """Returns the timeline and the position. The control file lacks everything since the last checkpoint."""
     ends: dict[str, str] = {}
-    for segment in sorted(wal.iterdir(), reverse=True):
+    for segment in sorted(directory.iterdir(), reverse=True):
         if re.fullmatch('[0-9A-F]{24}', segment.name) and is_written(segment, segment_size):
             end = ends.setdefault(segment.name[:8], segment.name)
             # pg_waldump reports the end of the WAL with status 1. A restore point's name can contain line breaks.
             dump = 'pg_waldump "$@" | grep --text ^rmgr: | tail -n 1; ((PIPESTATUS <= 1))'
-            if position := position_in(run('bash', '-c', dump, 'bash', '--path', wal, segment.name, end)):
-                return int(segment.name[:8], 16), position
+            if position := position_in(run('bash', '-c', dump, 'bash', '--path', directory, segment.name, end)):
+                return wal.timeline_of(segment.name), position
     return 0, 0
 
 
@@ -97,14 +96,14 @@ def read(data: Path) -> Json:
             return found
         control = server.control(data)
         timeline, position = last_record(data / 'pg_wal', int(control['Bytes per WAL segment']))
-        if position < sql.position(control[server.CHECKPOINT]):
+        if position < wal.position(control[server.CHECKPOINT]):
             raise Failure('its WAL ends before its last checkpoint')
         primary = not is_standby(data)
         # A running primary stays ahead of a replica that is examined later.
         position = 1 << 64 if primary and is_running(data) else position
         return found | {
             'system': control[server.SYSTEM_ID], 'timeline': timeline, 'position': position, 'primary': primary,
-            'forks': re.findall(r'(?m)^\d+\t\w+/\w+', disk.read(data / f'pg_wal/{timeline:08X}.history')),
+            'forks': forks(data, timeline),
         }
     except (Failure, OSError) as error:
         return found | {'error': describe(error)}

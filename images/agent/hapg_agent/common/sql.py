@@ -33,13 +33,8 @@ def quote(name: str) -> str:
     return '"' + name.replace('"', '""') + '"'
 
 
-def position(lsn: str) -> int:
-    high, low = lsn.split('/')
-    return (int(high, 16) << 32) + int(low, 16)
-
-
-def lsn(position: int) -> str:
-    return f'{position >> 32:X}/{position & 0xFFFFFFFF:X}'
+def literal(text: str) -> str:
+    return "'" + text.replace("'", "''") + "'"
 
 
 class Endpoint:

@@ -1,13 +1,12 @@
 """The server from which a replica streams: its history, and the WAL that it still has."""
 import bisect
 import contextlib
-import re
 import select
 from collections.abc import Iterator
 from typing import NamedTuple
 
 import psycopg2  # type: ignore[import]
-from hapg_agent.common import history, sql
+from hapg_agent.common import wal
 from hapg_agent.common.system import TIME_SCALE, Failure
 from psycopg2.errors import UndefinedFile  # type: ignore[import]
 from psycopg2.extras import PhysicalReplicationConnection, ReplicationCursor  # type: ignore[import]
@@ -24,23 +23,18 @@ class Record(NamedTuple):
     position: int
 
 
-def forks(history_file: str) -> list[str]:
-    return re.findall(r'(?m)^\d+\t\w+/\w+', history_file)
-
-
 class WalSource:
     def __init__(self, conninfo: str, segment_size: int) -> None:
         self.conninfo, self.segment_size = conninfo, segment_size
-        self.forks: list[str] = []
+        history = ''
         with self.connect() as cursor:
             cursor.execute('IDENTIFY_SYSTEM')
             self.system, self.timeline, position, _ = cursor.fetchone()
             if self.timeline > 1:
                 cursor.execute(f'TIMELINE_HISTORY {self.timeline}')
-                self.forks = forks(cursor.fetchone()[1])
-        # The position at which each timeline ends, oldest first.
-        self.ends = {int(timeline): sql.position(end) for timeline, end in map(str.split, self.forks)}
-        self.ends[self.timeline] = sql.position(position)
+                history = cursor.fetchone()[1]
+        self.forks = wal.forks(history)
+        self.ends = wal.ends(history) | {self.timeline: wal.position(position)}
 
     @contextlib.contextmanager
     def connect(self) -> Iterator[ReplicationCursor]:
@@ -63,22 +57,22 @@ class WalSource:
         return next((timeline for timeline, end in self.ends.items() if end // self.segment_size > segment), self.timeline)
 
     def file_name(self, segment: int) -> str:
-        return history.file_name(self.timeline_of(segment), segment, self.segment_size)
+        return wal.file_name(self.timeline_of(segment), segment, self.segment_size)
 
     def read(self, start: int, size: int) -> bytes | None:
         """Requests WAL of one segment as a replica does. Returns None if the server has removed it."""
-        wal = b''
+        received = b''
         try:
             with self.connect() as cursor:
                 cursor.start_replication(start_lsn=start, timeline=self.timeline_of(start // self.segment_size))
-                while len(wal) < size:
+                while len(received) < size:
                     if message := cursor.read_message():
-                        wal += message.payload
+                        received += message.payload
                     elif not select.select([cursor], [], [], TIMEOUT)[0]:
                         raise Failure(f'the leader sent no WAL for {TIMEOUT} s')
         except UndefinedFile:
             return None
-        return wal[:size]
+        return received[:size]
 
     def has(self, segment: int) -> bool:
         return segment >= self.ends[self.timeline] // self.segment_size or self.read(segment * self.segment_size, 1) is not None

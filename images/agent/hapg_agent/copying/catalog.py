@@ -1,8 +1,8 @@
 """Reads the tables of a database."""
 import dataclasses
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import quote
-from hapg_agent.postgres.session import Session
 
 SCHEMAS = "SELECT oid FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'"
 

@@ -1,8 +1,8 @@
 """Checksums of rows. They do not depend on the order of the rows, or on the partition that contains a row."""
 from typing import NamedTuple
 
+from hapg_agent.common.session import Session
 from hapg_agent.copying.catalog import Table
-from hapg_agent.postgres.session import Session
 
 
 class Checksum(NamedTuple):

@@ -6,9 +6,9 @@ another first parent, which has all columns in that order. The table still inher
 import re
 import secrets
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import quote
 from hapg_agent.copying.lexer import mask
-from hapg_agent.postgres.session import Session
 
 # The columns of each table that a dump would reorder. If a column is inherited, "model" is the column of the first parent that has it.
 COLUMNS = """

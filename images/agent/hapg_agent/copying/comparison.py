@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Iterator
 from typing import Any, NamedTuple
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import in_parallel
 from hapg_agent.copying import definitions
 from hapg_agent.copying.definitions import Kind
-from hapg_agent.postgres.session import Session
 
 CATALOGS = frozenset(kind.catalog for kind in definitions.KINDS)
 # Printing a view locks its tables until the end of the statement.

@@ -1,7 +1,7 @@
 """Describes the objects of a database without OIDs. Every catalog column counts unless it is excluded here."""
 import dataclasses
 
-from hapg_agent.postgres.session import Session
+from hapg_agent.common.session import Session
 
 # These columns depend on an object's history or on maintenance, or another property covers them.
 IGNORED = """

@@ -2,9 +2,9 @@
 import collections
 import secrets
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.copying.sessions import is_transient
-from hapg_agent.postgres.session import Error, Session
 
 # The schema and name of the table, what identifies the key within that table, and the key's name.
 DERIVED = """

@@ -1,6 +1,6 @@
 """Removes the defaults and NOT NULL constraints that a table inherits when it is created from a dump, but that the original lacks."""
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import quote
-from hapg_agent.postgres.session import Session
 
 # The schema, the table, the column, the property, and whether the column has it. Since version 18, a table cannot drop an inherited
 # NOT NULL constraint. A partition never can.

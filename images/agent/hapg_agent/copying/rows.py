@@ -4,9 +4,9 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import BinaryIO
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import background
 from hapg_agent.copying.catalog import Table
-from hapg_agent.postgres.session import Error, Session
 
 JOBS = min(4, max(2, os.cpu_count() or 2))
 BLOCK = 256 << 10

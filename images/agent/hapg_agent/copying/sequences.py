@@ -1,6 +1,6 @@
 """Reads and sets sequences in batches, because each one takes a lock."""
+from hapg_agent.common.session import Session
 from hapg_agent.copying.catalog import RELATIONS
-from hapg_agent.postgres.session import Session
 
 # The name, last_value and is_called.
 Position = tuple[str, int, bool]

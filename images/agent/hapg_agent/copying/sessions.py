@@ -1,7 +1,7 @@
 """The settings with which sessions on two servers print and parse values in the same way, and the errors of those sessions."""
 import re
 
-from hapg_agent.postgres.session import Error, Session
+from hapg_agent.common.session import Error, Session
 
 OPTIONS = [
     'row_security=off', 'jit=off', 'client_min_messages=error', 'lock_timeout=5s', 'DateStyle=ISO,MDY', 'IntervalStyle=postgres',

@@ -2,8 +2,8 @@
 import contextlib
 from collections.abc import Iterator
 
+from hapg_agent.common.session import Session
 from hapg_agent.database.live import STAGING
-from hapg_agent.postgres.session import Session
 
 # The error code of a disabled function. WHEN OTHERS does not catch it.
 DISABLED = 'P0004'

@@ -7,12 +7,12 @@ import functools
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.database import catalog_flags
 from hapg_agent.database.dependencies import COMPILED, PG_PROC
 from hapg_agent.database.reach import Reach
 from hapg_agent.database.script import Address
 from hapg_agent.database.staging import Staging
-from hapg_agent.postgres.session import Error, Session
 
 FUNCTIONS = f"""
     SELECT oid, oid::regprocedure::text, proowner::regrole::text, prosecdef FROM pg_proc WHERE oid >= 16384 AND NOT {COMPILED}"""

@@ -1,6 +1,6 @@
 """Finds the users' code that an object of the recovered database can call."""
+from hapg_agent.common.session import Session
 from hapg_agent.database.script import Address, Entry
-from hapg_agent.postgres.session import Session
 
 PG_CLASS, PG_PROC = 1259, 1255
 COMPILED = "prolang IN (SELECT oid FROM pg_language WHERE lanname IN ('internal', 'c'))"

@@ -1,9 +1,9 @@
 """The list of differences between the copy and the original."""
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import Json
 from hapg_agent.copying.comparison import Mismatch
 from hapg_agent.database.script import Address, Entry
 from hapg_agent.database.source import readable
-from hapg_agent.postgres.session import Error, Session
 
 # A difference in only these properties is a warning.
 MINOR = {

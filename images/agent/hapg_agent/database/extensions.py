@@ -1,9 +1,9 @@
 """Installs the extensions of the copy. Their scripts run as the superuser, so they run while the schemas are empty."""
+from hapg_agent.common.session import Session
 from hapg_agent.database.differences import Differences
 from hapg_agent.database.live import STAGING
 from hapg_agent.database.script import Entry
 from hapg_agent.database.staging import Staging, attempt
-from hapg_agent.postgres.session import Session
 
 SCHEMAS = "SELECT 'ALL ON SCHEMA ' || oid::regnamespace FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname <> 'information_schema'"
 EXTENSIONS = """

@@ -1,10 +1,10 @@
 """Copies and compares large objects, which have no code."""
+from hapg_agent.common.session import Session
 from hapg_agent.copying import checksums, rows
 from hapg_agent.database.differences import Differences
 from hapg_agent.database.pace import Pace
 from hapg_agent.database.staging import attempt
 from hapg_agent.database.tables import sender
-from hapg_agent.postgres.session import Session
 
 DEFINITIONS = """
     SELECT format('SELECT lo_create(%s); ALTER %s OWNER TO %s;', m.oid, name, lomowner::regrole)

@@ -3,6 +3,7 @@ import contextlib
 import json
 
 from hapg_agent.cluster import Cluster
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json
 from hapg_agent.copying import comparison, sequences
@@ -20,7 +21,6 @@ from hapg_agent.database.space import Watch
 from hapg_agent.database.staging import Staging
 from hapg_agent.database.tables import Tables
 from hapg_agent.database.workspace import activity
-from hapg_agent.postgres.session import Session
 
 
 def load(cluster: Cluster, reserve: int) -> Json:

@@ -2,8 +2,8 @@
 import contextlib
 from collections.abc import Iterable, Iterator
 
+from hapg_agent.common.session import Session
 from hapg_agent.database.live import STAGING
-from hapg_agent.postgres.session import Session
 
 # Functions that may do more than their caller could, and that the original does not offer to every role.
 RESTRICTED = """

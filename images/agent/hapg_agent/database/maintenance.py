@@ -2,6 +2,7 @@
 import functools
 from collections.abc import Callable
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import in_parallel
 from hapg_agent.copying.catalog import MATERIALIZED_VIEWS, RELATIONS, not_of_extension
 from hapg_agent.copying.rows import JOBS
@@ -11,7 +12,6 @@ from hapg_agent.database.differences import Differences
 from hapg_agent.database.owners import Owners
 from hapg_agent.database.script import Entry
 from hapg_agent.database.staging import DENIED, Staging
-from hapg_agent.postgres.session import Error, Session
 
 CONSTRAINTS = """
     SELECT format('ALTER %%s %%s VALIDATE CONSTRAINT %%I;', replace(type, 'type', 'domain'), identity, conname), k.tableoid, oid, class, id

@@ -1,9 +1,9 @@
 """Finds the differences from the original that a comparison with the recovered database cannot show."""
+from hapg_agent.common.session import Session
 from hapg_agent.copying.catalog import RELATIONS
 from hapg_agent.database.catalog_flags import without_expressions
 from hapg_agent.database.differences import Differences
 from hapg_agent.database.source import THIS
-from hapg_agent.postgres.session import Session
 
 # The subject, the text, the SQL, and whether it is only a warning.
 OMISSIONS = f"""

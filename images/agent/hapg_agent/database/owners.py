@@ -2,6 +2,7 @@
 import contextlib
 from collections.abc import Iterator
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.database import catalog_flags
 from hapg_agent.database.confinement import Confinement
 from hapg_agent.database.dependencies import CALLERS, PARTS, PG_CLASS
@@ -9,7 +10,6 @@ from hapg_agent.database.live import STAGING
 from hapg_agent.database.loans import RESTRICTED
 from hapg_agent.database.script import Address
 from hapg_agent.database.staging import DENIED, TABLESPACES, Staging, attempt
-from hapg_agent.postgres.session import Error, Session
 
 SUBJECT = f"""
     SELECT type, identity, schema, CASE class WHEN {PG_CLASS} THEN (SELECT relowner FROM pg_class WHERE oid = id)

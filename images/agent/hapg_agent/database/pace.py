@@ -1,9 +1,9 @@
 """Slows the load down to what the replicas and the archiver can follow."""
 import threading
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import wait_until
 from hapg_agent.database.live import STAGING
-from hapg_agent.postgres.session import Session
 
 BURST = 1 << 20
 # WAL is discarded if a replica or the archiver falls too far behind.

@@ -1,11 +1,11 @@
 """Gives the objects of the copy their owners, privileges, comments and settings. These statements evaluate no expression."""
 import dataclasses
 
+from hapg_agent.common.session import Session
 from hapg_agent.database.differences import Differences
 from hapg_agent.database.live import STAGING
 from hapg_agent.database.script import Entry
 from hapg_agent.database.staging import TABLESPACES, Staging, attempt
-from hapg_agent.postgres.session import Session
 
 # PostgreSQL allows only built-in types and functions in a publication's row filter.
 PROPERTIES = (

@@ -8,15 +8,15 @@ import tempfile
 from pathlib import Path
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common import disk
+from hapg_agent.common import disk, pgbackrest
 from hapg_agent.common.recovery import Recovery
-from hapg_agent.common.sql import position
 from hapg_agent.common.system import Failure, Json, execute, run
+from hapg_agent.common.wal import position
 from hapg_agent.database import source, workspace
 from hapg_agent.database.workspace import DATA, RECORD, ROOT
-from hapg_agent.member.directory import tablespaces
 from hapg_agent.restore import final_wal
 from hapg_agent.restore.route import Route, fetch, replay
+from hapg_agent.storage.directory import tablespaces
 
 # This file marks a database whose files are zeroed, and contains its OID. CREATE DATABASE ... STRATEGY FILE_COPY copies it.
 OMITTED = 'hapostgres_omitted'
@@ -139,7 +139,8 @@ def start_of_drop(server: Recovery, database: Json) -> str:
     restored = segments()
     files = [ROOT / name for name in restored[-4:] if name[:8] == restored[-1][:8]]
     for file in files:
-        run('pgbackrest', 'archive-get', file.name, file)
+        if not pgbackrest.fetch_wal(file.name, file):
+            raise Failure(f'WAL segment {file.name} is no longer in the archive')
     block, offset = re.findall(r'\d+', database['ctid'])
     # pg_waldump always reports an error at the end of the WAL.
     _, records, _ = execute('pg_waldump', '--rmgr=Heap', f'--relation=1664/0/{relation}', f'--block={block}', files[0], files[-1])

@@ -1,7 +1,7 @@
 """Checks that the cluster has what the recovered database requires."""
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import Failure
 from hapg_agent.database.source import THIS
-from hapg_agent.postgres.session import Session
 
 # For each kind: the names that the database uses, and those that the cluster has.
 REQUIREMENTS = {

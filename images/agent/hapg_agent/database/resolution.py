@@ -6,8 +6,8 @@ path. A function in that schema could then capture a call, so the transaction fa
 import re
 from collections.abc import Callable
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.database.script import Entry
-from hapg_agent.postgres.session import Error, Session
 
 # The error code of that check.
 CAPTURED = 'HP001'

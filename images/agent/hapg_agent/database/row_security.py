@@ -1,8 +1,8 @@
 """Closes the tables whose row security differs from the original's."""
+from hapg_agent.common.session import Session
 from hapg_agent.copying import comparison
 from hapg_agent.database.dependencies import PG_CLASS, REACHED
 from hapg_agent.database.differences import MINOR, Differences
-from hapg_agent.postgres.session import Session
 
 POLICY = 'hapostgres_closed'
 SECURED = "SELECT oid, oid::regclass::text, relowner::regrole::text FROM pg_class WHERE relrowsecurity AND relpersistence <> 't'"

@@ -5,6 +5,7 @@ import functools
 import itertools
 from collections.abc import Iterator
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import in_parallel
 from hapg_agent.copying import foreign_keys, inherited_columns
 from hapg_agent.copying.column_order import ColumnOrder
@@ -18,7 +19,6 @@ from hapg_agent.database.properties import LAST, PROPERTIES
 from hapg_agent.database.resolution import Resolution
 from hapg_agent.database.script import Entry
 from hapg_agent.database.staging import Staging, attempt
-from hapg_agent.postgres.session import Error, Session
 
 FIRST = 'CREATE (DATABASE|SCHEMA|EXTENSION)'
 PRIVILEGED = (

@@ -1,15 +1,14 @@
 """Selects the backup, and estimates the size of the database and of the private copy."""
 import collections
 import json
-import os
 import re
 import subprocess
 
-import recovery_path  # type: ignore[import]
-from hapostgres_repository import SEGMENT, wal_number  # type: ignore[import]
-
 from hapg_agent.cluster import Cluster
+from hapg_agent.common import pgbackrest
 from hapg_agent.common.system import Failure, Json, tail
+from hapg_agent.common.wal import SEGMENT, segment_of
+from hapg_agent.repository import contents, recovery_path
 from hapg_agent.restore.selection import choose, refuse
 
 # pgBackRest always restores these.
@@ -25,9 +24,8 @@ class Manifest:
         self.databases: dict[str, int] = {}
         # The files outside any database have the OID 0.
         self.sizes: dict[int, int] = collections.defaultdict(int)
-        path = f"backup/{os.environ['PGBACKREST_STANZA']}/{label}/backup.manifest"
-        command = ['pgbackrest', '--log-level-console=off', '--log-level-stderr=error', 'repo-get', path]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, errors='replace') as process:
+        command = (*pgbackrest.QUIET, 'repo-get', contents.manifest_path(label))
+        with pgbackrest.start(*command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, errors='replace') as process:
             assert process.stdout and process.stderr
             for line in process.stdout:
                 if found := re.match(r'(.*)=\{"db-id":(\d+),', line):
@@ -49,7 +47,7 @@ def select(cluster: Cluster, database: str, kind: str, target: str, backup: str,
     selection = choose(kind, target, backup, corrupt, partial=True)
     if not (path := selection['path']):
         return {'selection': selection, 'contents': None}
-    recovery_path.use(path['number'])
+    pgbackrest.use_repository(path['number'])
     manifest = Manifest(path['backup'])
     sizes = manifest.sizes
     live = leader.records("SELECT oid::int8, pg_database_size(oid) AS size FROM pg_database WHERE datname = :'name'", name=database)
@@ -59,7 +57,7 @@ def select(cluster: Cluster, database: str, kind: str, target: str, backup: str,
     # If no database is included, pgBackRest restores all of them.
     included = {oid} & optional or set(sorted(optional & set(manifest.databases.values()), key=sizes.__getitem__)[:1])
     size = sizes.get(oid) or (live[0]['size'] if live else None)
-    wal = min((wal_number(path['newest']) - wal_number(manifest.first_wal) + 1) * SEGMENT, recovery_path.KEPT_WAL)
+    wal = min((segment_of(path['newest']) - segment_of(manifest.first_wal) + 1) * SEGMENT, recovery_path.KEPT_WAL)
     others = sum(sizes[other] for other in sizes.keys() - (optional - included) - {oid})
     return {'selection': selection, 'contents': {
         'included': sorted(included), 'omitted': sorted(optional - included), 'size': size, 'private_size': (size or 0) + others + wal,

@@ -1,6 +1,6 @@
 """The settings under which the database's functions ran. Indexes, constraints and materialized views can depend on them."""
+from hapg_agent.common.session import Session
 from hapg_agent.copying.sessions import FORMATTING
-from hapg_agent.postgres.session import Session
 
 # A later row overrides an earlier one.
 STORED = """

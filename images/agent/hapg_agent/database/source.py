@@ -1,10 +1,10 @@
 """Sessions in the recovered database and in its copy."""
 from psycopg2.extensions import encodings  # type: ignore[import]
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import Endpoint, quote
 from hapg_agent.copying.sessions import OPTIONS, TIMEOUTS
 from hapg_agent.database.live import STAGING
-from hapg_agent.postgres.session import Error, Session
 
 # Python lacks some of PostgreSQL's encodings and characters. Text that is not UTF8 is therefore kept as one character for each byte.
 encodings['SQLASCII'] = encodings['SQL_ASCII'] = 'latin_1'

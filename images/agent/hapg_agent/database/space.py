@@ -4,11 +4,11 @@ import threading
 from collections.abc import Iterator
 
 from hapg_agent.cluster import Cluster
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, background, describe, in_parallel
 from hapg_agent.database import live, workspace
 from hapg_agent.database.source import connect
-from hapg_agent.postgres.session import Error, Session
 
 INTERVAL = 0.5
 # This works on a replica and in every image. The program starts in the data directory.

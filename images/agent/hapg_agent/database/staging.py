@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from psycopg2.extensions import encrypt_password  # type: ignore[import]
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, describe
 from hapg_agent.copying.rows import JOBS
@@ -15,7 +16,6 @@ from hapg_agent.database.loans import Loans
 from hapg_agent.database.resolution import CALLS, CAPTURED
 from hapg_agent.database.settings import Settings
 from hapg_agent.database.source import THIS, connect, inside
-from hapg_agent.postgres.session import Error, Session
 
 # The last commit of the load is synchronous, which makes the earlier ones durable.
 RESTORING = 'check_function_bodies=off', 'synchronous_commit=off', 'lock_timeout=0', 'client_connection_check_interval=5s'

@@ -4,6 +4,7 @@ import dataclasses
 import os
 from collections.abc import Callable
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import Endpoint, quote
 from hapg_agent.common.system import in_parallel
 from hapg_agent.copying import catalog, checksums, rows
@@ -14,7 +15,6 @@ from hapg_agent.database.differences import Differences
 from hapg_agent.database.pace import Pace
 from hapg_agent.database.source import connect
 from hapg_agent.database.staging import Staging, tolerate
-from hapg_agent.postgres.session import Error, Session
 
 NOT_NULL_VIOLATION = '23502'
 

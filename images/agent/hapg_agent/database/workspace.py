@@ -11,7 +11,7 @@ from pathlib import Path
 from hapg_agent.common import disk
 from hapg_agent.common.server import IsolatedServer
 from hapg_agent.common.system import Failure, background
-from hapg_agent.member import directory
+from hapg_agent.storage import directory
 
 # The member's directory is not mounted at its usual path, because replaying CREATE TABLESPACE would then overwrite the member's files.
 MOUNT = Path('/mnt')

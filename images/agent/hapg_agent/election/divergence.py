@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import psycopg2  # type: ignore[import]
-from hapg_agent.common import history, server, sql
+from hapg_agent.common import history, server, wal
 from hapg_agent.common.system import Failure, Json, describe, run, secret
 from hapg_agent.common.wal_source import RECORD_HEADER, Record, WalSource
 from psycopg2.extensions import make_dsn  # type: ignore[import]
@@ -29,7 +29,7 @@ def is_equal(data: Path, timeline: int, source: WalSource, start: int, end: int)
     """Compares the part of the range that is in its last segment. Returns None if either server lacks that segment."""
     segment = (end - 1) // source.segment_size
     start = max(start, segment * source.segment_size)
-    file = data / 'pg_wal' / history.file_name(timeline, segment, source.segment_size)
+    file = data / 'pg_wal' / wal.file_name(timeline, segment, source.segment_size)
     if not file.exists() or (theirs := source.read(start, end - start)) is None:
         return None
     with file.open('rb') as own:
@@ -42,7 +42,7 @@ def count_commits(data: Path, last: Record, start: int) -> int | None:
     # pg_waldump reports the end of the WAL as an error, so only its last line shows that it has read everything.
     summary = '/^rmgr: Transaction.*desc: (COMMIT|PREPARE)/ { n++ } /^rmgr:/ { last = $0 } END { print n + 0, last }'
     command = f'pg_waldump "$@" | awk \'{summary}\''
-    arguments = ('--path', str(data / 'pg_wal'), '--timeline', str(last.timeline), '--start', sql.lsn(start))
+    arguments = ('--path', str(data / 'pg_wal'), '--timeline', str(last.timeline), '--start', wal.lsn(start))
     commits, _, line = run('bash', '-c', command, 'bash', *arguments).partition(' ')
     return int(commits) if history.position_in(line) == last.position else None
 
@@ -56,15 +56,15 @@ def explain(data: Path, last: Record, source: WalSource, known_timeline: int) ->
     fork = source.ends[last.timeline]
     if last.position >= fork:
         if last.timeline == source.timeline:
-            return f"its WAL continues after the leader's position {sql.lsn(fork)} on timeline {last.timeline}"
+            return f"its WAL continues after the leader's position {wal.lsn(fork)} on timeline {last.timeline}"
         if (commits := count_commits(data, last, fork)) != 0:
             amount = 'WAL' if commits is None else '1 commit' if commits == 1 else f'{commits} commits'
-            return f'it has {amount} after {sql.lsn(fork)}, where the leader left timeline {last.timeline}'
+            return f'it has {amount} after {wal.lsn(fork)}, where the leader left timeline {last.timeline}'
     end = min(fork, last.position + RECORD_HEADER)
     equal = is_equal(data, last.timeline, source, end - COMPARED, end)
     if equal is None:
-        return '' if known_timeline else f'the WAL before {sql.lsn(end)} was removed, so it cannot be compared'
-    return '' if equal else f"its WAL before {sql.lsn(end)} differs from the leader's, although both are timeline {last.timeline}"
+        return '' if known_timeline else f'the WAL before {wal.lsn(end)} was removed, so it cannot be compared'
+    return '' if equal else f"its WAL before {wal.lsn(end)} differs from the leader's, although both are timeline {last.timeline}"
 
 
 @contextlib.contextmanager

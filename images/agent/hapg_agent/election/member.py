@@ -3,12 +3,12 @@ import contextlib
 import json
 import sys
 import time
+import urllib.parse
 from pathlib import Path
 
-from hapg_agent.common import history
-from hapg_agent.common.system import TIME_SCALE, Json
+from hapg_agent.common import etcd, history, patroni, tls
+from hapg_agent.common.system import TIME_SCALE, Failure, Json
 from hapg_agent.election.comparison import Verdict
-from hapg_agent.election.connection import Connection
 from hapg_agent.election.record import DECISION, ELECTION, MEMBERS, REPORTS, UNVERIFIED, Record
 from hapg_agent.election.witness import FILE, Witness
 
@@ -21,7 +21,7 @@ class Member:
         self.settings, self.name, self.data = settings, settings['name'], Path(settings['postgresql']['data_dir'])
         self.prefix = f"{settings['namespace']}/{settings['scope']}"
         self.priority = 0 if settings['tags'].get('nofailover') else settings['tags'].get('failover_priority', 1)
-        self.connection = Connection(settings['etcd3'])
+        self.connection = self.connect()
         self.confirmed_until = 0.0
         # The record for which this process has reported, and the leader with which it has compared its data.
         self.reported: bool | None = None
@@ -33,6 +33,11 @@ class Member:
         configurations = (self.settings['bootstrap']['dcs'], history.saved_configuration(self.data) or {})
         return sorted({name for configuration in configurations for name in configuration.get(MEMBERS, [])})
 
+    def connect(self) -> etcd.Connection:
+        settings = self.settings['etcd3']
+        host, port = settings['hosts'][0].split(':')
+        return etcd.Connection(host, int(port), tls.client(settings['cert'], settings['key'], settings['cacert']))
+
     def log(self, text: str) -> None:
         if text != self.logged:
             print(f'election: {text}', file=sys.stderr, flush=True)
@@ -41,7 +46,7 @@ class Member:
     def may_promote(self) -> bool:
         """Changes nothing and has its own connection, so it can run beside watch."""
         witness = self.load()
-        record = Record(Connection(self.settings['etcd3']).call, self.prefix)
+        record = Record(self.connect().call, self.prefix)
         if not record.exists:
             return record.is_waived or self.has_won(record)
         return self.is_trusted(record, witness) and self.is_confirmed(record)
@@ -51,7 +56,8 @@ class Member:
         return self.is_trusted(Record(self.connection.call, self.prefix), witness)
 
     def is_trusted(self, record: Record, witness: Witness) -> bool:
-        return not (witness.unverified or witness.is_forgotten(self.stored(record)) or self.is_doubted(record))
+        stored = self.stored(record)
+        return not (witness.unverified or witness.is_forgotten(stored) or witness.has_lost_mark(stored) or self.is_doubted(record))
 
     def is_doubted(self, record: Record) -> bool:
         """A promotion can fail before it creates its timeline. Data from before the doubted timeline needs no comparison."""
@@ -119,7 +125,7 @@ class Member:
             self.confirmed_until = 0
             witness.doubt(history.latest_timeline(self.data))
             self.save(witness)
-        elif self.is_doubted(record) and not witness.unverified:
+        elif not witness.unverified and not self.is_trusted(record, witness):
             witness.doubt(history.latest_timeline(self.data))
             self.save(witness)
         if forgotten and record.exists and not self.is_rewritten(record):
@@ -245,4 +251,12 @@ class Member:
         return (self.data / 'postmaster.pid').exists() and (is_standby_leader or not history.is_standby(self.data))
 
     def follows_leader(self, record: Record) -> bool:
-        return record.leader not in (None, self.name) and self.connection.serves(record.members.get(record.leader or '', {}))
+        """Whether another member responds as the running leader. Its keys can come from a restored volume.
+
+        A leader that does not respond cannot vouch for the record. If the record is discarded, a running leader writes it again.
+        """
+        url = urllib.parse.urlsplit(record.members.get(record.leader or '', {}).get('api_url', ''))
+        if record.leader != self.name and url.hostname and url.port:
+            with contextlib.suppress(OSError, Failure):
+                return patroni.is_leading(patroni.Api(url.hostname, url.port, context=self.connection.context).get(url.path, 3))
+        return False

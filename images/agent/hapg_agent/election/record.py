@@ -3,13 +3,12 @@
 The record exists if Patroni's key 'status' exists, which only a working leader writes. Without it, each member reports its history under
 'election/members/', and all derive the same result. 'election/leader' overrides the result. If it is empty, any member may lead.
 """
-import base64
 import json
 import re
 from collections.abc import Callable
 from pathlib import Path
 
-from hapg_agent.common import history
+from hapg_agent.common import etcd, history
 from hapg_agent.common.system import Json
 from hapg_agent.election.comparison import Verdict, decide, eligible
 from hapg_agent.election.voters import Voters
@@ -37,12 +36,11 @@ class Operations:
         self.prefix = re.sub('/+', '/', f'/{prefix}/')
 
     def select(self, name: str) -> Json:
-        key = (self.prefix + name).encode()
-        ends = {'key': key, 'range_end': key[:-1] + b'0'} if key.endswith(b'/') else {'key': key}
-        return {field: base64.b64encode(value).decode() for field, value in ends.items()}
+        key = self.prefix + name
+        return {'key': etcd.encode(key)} | ({'range_end': etcd.encode(key[:-1] + '0')} if key.endswith('/') else {})
 
     def put(self, name: str, value: str) -> Json:
-        return {'request_put': self.select(name) | {'value': base64.b64encode(value.encode()).decode()}}
+        return etcd.put(self.prefix + name, value)
 
     def delete(self, *names: str) -> list[Json]:
         return [{'request_delete_range': self.select(name)} for name in names]
@@ -81,7 +79,7 @@ class Record:
         self._created: dict[str, str] = {}
         self._modified: dict[str, str] = {}
         for entry in response.get('kvs', []):
-            key, value = (base64.b64decode(entry.get(part, '')).decode(errors='replace') for part in ('key', 'value'))
+            key, value = (etcd.decode(entry.get(part, '')) for part in ('key', 'value'))
             name = key.removeprefix(self._operations.prefix)
             self.values[name], self._created[name], self._modified[name] = value, entry['create_revision'], entry['mod_revision']
         self.reports, self.witnesses, self.members = self._directory(REPORTS), self._directory(WITNESSES), self._directory('members/')

@@ -49,6 +49,10 @@ class Witness:
         """Whether the data is older than etcd. A crash between the two writes leaves etcd ahead by one."""
         return stored.get('count', 0) > self.count + 1
 
+    def has_lost_mark(self, stored: Json) -> bool:
+        """Whether the last write marked the data as unverified in etcd, and then failed on the disk."""
+        return stored.get('count') == self.count + 1 and stored['unverified']
+
     def advance(self, stored: Json) -> None:
         self.count = stored['count'] if self.is_restored(stored) else self.count + 1
 

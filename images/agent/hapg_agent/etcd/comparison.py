@@ -1,8 +1,8 @@
 """Compares the data of etcd's members while clients write. Raft does not notice if the members apply its log to different databases."""
 import time
 
+from hapg_agent.common.etcd import Client, Unavailable, encode
 from hapg_agent.common.system import read_each
-from hapg_agent.etcd.client import Client, Unavailable, encode
 
 ATTEMPTS = 3
 

@@ -3,9 +3,9 @@ import contextlib
 import re
 
 from hapg_agent.cluster import Cluster
+from hapg_agent.common.etcd import Client, Unavailable
 from hapg_agent.common.system import Failure, Json, in_parallel, retry, wait_until
 from hapg_agent.etcd import comparison
-from hapg_agent.etcd.client import Client, Unavailable
 
 
 def state(member: Client, patience: float = 0) -> Json | None:
@@ -26,11 +26,11 @@ def state(member: Client, patience: float = 0) -> Json | None:
 
 def read(cluster: Cluster, members: list[str], awaited: list[str], patience: float) -> Json:
     def states(names: list[str]) -> list[Json | None]:
-        return in_parallel(lambda name: state(Client.of(cluster, name)), names)
+        return in_parallel(lambda name: state(cluster.etcd(name)), names)
 
     wait_until(lambda: all(found and found['healthy'] for found in states(awaited)), patience, 0.5)
     current = dict(zip(members, states(members)))
-    copies = comparison.compare({name: Client.of(cluster, name) for name, found in current.items() if found and found['healthy']})
+    copies = comparison.compare({name: cluster.etcd(name) for name, found in current.items() if found and found['healthy']})
     return {name: found and found | {'copy': copies.get(name)} for name, found in current.items()}
 
 
@@ -42,13 +42,13 @@ def free_space(cluster: Cluster, members: list[str]) -> None:
     members = sorted(members, key=lambda name: states[name]['leads'])
     if not states[members[-1]]['leads']:
         raise Failure('etcd has no leader')
-    leader = Client.of(cluster, members[-1])
+    leader = cluster.etcd(members[-1])
     try:
         leader.call('kv/compaction', 60, revision=leader.call('maintenance/status')['header']['revision'], physical=True)
     except Unavailable as error:
         if 'has been compacted' not in str(error):
             raise
     for name in members:
-        Client.of(cluster, name).call('maintenance/defragment', 60)
+        cluster.etcd(name).call('maintenance/defragment', 60)
     for alarm in leader.call('maintenance/alarm', action='GET').get('alarms', []):
         leader.call('maintenance/alarm', action='DEACTIVATE', **alarm)

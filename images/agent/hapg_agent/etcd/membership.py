@@ -4,9 +4,9 @@ import functools
 import re
 
 from hapg_agent.cluster import Cluster
+from hapg_agent.common.etcd import Client, Unavailable
 from hapg_agent.common.system import Failure, Json, in_parallel, read_each, retry
 from hapg_agent.etcd import health, snapshot
-from hapg_agent.etcd.client import Client, Unavailable
 
 # An earlier attempt made the change, but its response was lost.
 APPLIED = 'Peer URLs already exists|member not found|only promote a learner member(;|$)'
@@ -42,7 +42,7 @@ def apply(client: Client, change: Change) -> None:
 
 def change(cluster: Cluster, members: list[str], change: Change, patience: float) -> Json:
     """etcd rejects a change until its members are connected, and a promotion until the learner has caught up."""
-    client = Client.of(cluster, *members)
+    client = cluster.etcd(*members)
     retry(lambda: apply(client, change), patience)
     return read(cluster, members, False, patience)
 
@@ -60,19 +60,19 @@ def reduce(cluster: Cluster, members: list[str], port: int, patience: float) -> 
     states = retry(find_healthy, patience)
     copies = [state['copy'] for state in states.values() if state['copy'] is not None]
     survivor = max(states, key=lambda name: (copies.count(states[name]['copy']), states[name]['leads']))
-    own, client = states[survivor]['id'], Client.of(private, *states)
+    own, client = states[survivor]['id'], private.etcd(*states)
     listed = retry(lambda: client.call('cluster/member/list', linearizable=True), patience)['members']
     # The members that do not respond are first, because the others are needed for the quorum.
     others = [f"{int(member['ID']):x}" for member in sorted(listed, key=lambda member: member.get('name') in states)]
     retry(lambda: apply(client, Change('move-leader', own, [])), patience)
     for other in others:
         if other != own:
-            retry(functools.partial(apply, Client.of(private, survivor), Change('remove', other, [])), patience)
+            retry(functools.partial(apply, private.etcd(survivor), Change('remove', other, [])), patience)
     return survivor
 
 
 def read(cluster: Cluster, members: list[str], stored: bool, patience: float) -> Json:
-    client = Client.of(cluster, *members)
+    client = cluster.etcd(*members)
     listed = retry(lambda: client.call('cluster/member/list', linearizable=True), patience)['members']
     # A member that is briefly busy must not count as lost.
     found = in_parallel(lambda url: health.state(Client([url]), 7), client.endpoints)

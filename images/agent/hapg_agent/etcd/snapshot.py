@@ -8,7 +8,7 @@ import struct
 import tempfile
 from collections.abc import Iterator
 
-from hapg_agent import network
+from hapg_agent.common.etcd import Client
 from hapg_agent.common.system import Failure, within
 
 IN_MEMORY = 16 << 20
@@ -36,7 +36,7 @@ def learners(endpoint: str, database_size: int) -> list[int]:
         # A database can have gigabytes. Only a job has a volume at /var/tmp.
         with open(os.memfd_create('etcd'), 'w+b') if database_size <= IN_MEMORY else tempfile.TemporaryFile(dir='/var/tmp') as file:
             digest, last = hashlib.sha256(), b''
-            with network.stream('POST', f'{endpoint}/v3/maintenance/snapshot', '{}', 25) as response:
+            with Client([endpoint]).snapshot() as response:
                 for line in response:
                     file.write(last)
                     digest.update(last)

@@ -8,7 +8,7 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common import disk
 from hapg_agent.common.system import Failure, Json, describe, run
 from hapg_agent.host import engine
-from hapg_agent.member.directory import lock
+from hapg_agent.storage.directory import lock
 
 MARKER = '.hapostgres'
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import BinaryIO
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure, describe, in_parallel
 from hapg_agent.copying import foreign_keys, inherited_columns
@@ -16,7 +17,6 @@ from hapg_agent.copying.rows import JOBS, fill, transfer
 from hapg_agent.copying.sessions import as_option
 from hapg_agent.importer.settings import NAME, Database
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Error, Session
 
 # A table of this size has a pipe of its own.
 LARGE = 16 << 20

@@ -3,8 +3,8 @@ import contextlib
 import json
 import re
 
-from hapg_agent import network
 from hapg_agent.cluster import Cluster
+from hapg_agent.common import https
 from hapg_agent.common.system import Failure, Json, retry
 
 CONTROL_PORT = 8440
@@ -16,8 +16,8 @@ def send(cluster: Cluster, command: str) -> Json:
     if command != 'status':
         # The service may be starting. If it does not, the request reports the error.
         with contextlib.suppress(OSError):
-            retry(lambda: network.request('POST', f'{url}/status', timeout=None), 120)
-    response = json.loads(network.request('POST', f'{url}/{command}', timeout=None)[1])
+            retry(lambda: https.request('POST', f'{url}/status', timeout=None), 120)
+    response = json.loads(https.request('POST', f'{url}/{command}', timeout=None)[1])
     if 'error' in response:
         raise Failure(response['error'], 'rejected')
     # The service tests the relay only for some commands.

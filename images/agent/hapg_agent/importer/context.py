@@ -3,6 +3,7 @@ import contextlib
 import threading
 from collections.abc import Iterator
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import Failure
 from hapg_agent.importer import fence, fingerprint, ownership
 from hapg_agent.importer.poolers import Poolers
@@ -10,7 +11,6 @@ from hapg_agent.importer.settings import Database, Settings, listed, log
 from hapg_agent.importer.sql import Server
 from hapg_agent.importer.state import State, Store
 from hapg_agent.importer.stream import Stream
-from hapg_agent.postgres.session import Session
 
 
 class Context:

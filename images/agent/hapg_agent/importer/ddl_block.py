@@ -3,9 +3,9 @@
 A statement with CONCURRENTLY commits several times, so an error at its end would leave an invalid index or a half-detached partition.
 Such a statement therefore keeps a row in the table 'running' until it ends, and a deferred trigger rejects a commit with that row.
 """
+from hapg_agent.common.session import Session
 from hapg_agent.importer import fingerprint
 from hapg_agent.importer.settings import NAME
-from hapg_agent.postgres.session import Session
 
 # The commands whose effects the fingerprint covers.
 REPEATABLE = (

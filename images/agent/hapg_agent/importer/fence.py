@@ -1,10 +1,10 @@
 """Keeps clients away from the server that must not be written."""
 from typing import Any
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure, wait_until
 from hapg_agent.importer.settings import NAME, Database, listed
-from hapg_agent.postgres.session import Error, Session
 
 # What a fence overwrites at the source.
 Access = dict[str, Any]

@@ -1,6 +1,6 @@
 """Detects schema changes. A fingerprint is comparable only with another one of the same database, and takes no table locks."""
+from hapg_agent.common.session import Session
 from hapg_agent.importer.scope import SCHEMAS
-from hapg_agent.postgres.session import Session
 
 RELATION = 'IN (SELECT oid FROM relations)'
 INDEXES = f'JOIN pg_class i ON i.oid = indexrelid WHERE indisvalid AND indrelid {RELATION}'

@@ -11,15 +11,16 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from hapg_agent.common.system import SECRETS, Failure, Json, describe
+from hapg_agent.common import tls
+from hapg_agent.common.https import keep_alive
+from hapg_agent.common.session import Error
+from hapg_agent.common.system import Failure, Json, describe
 from hapg_agent.importer import examination, relay, sql, watchdog
 from hapg_agent.importer.client import CONTROL_PORT
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.poolers import Poolers
 from hapg_agent.importer.service import Service
-from hapg_agent.importer.settings import Settings, log, server_tls
-from hapg_agent.network import keep_alive
-from hapg_agent.postgres.session import Error
+from hapg_agent.importer.settings import Settings, log
 
 POOLER_PORT = 8441
 ROW_CHECK_SECONDS = 30
@@ -41,12 +42,12 @@ class Control(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
 
-def listen(address: str, port: int, tls: ssl.SSLContext, handle: Callable[[socket.socket], object]) -> None:
+def listen(address: str, port: int, context: ssl.SSLContext, handle: Callable[[socket.socket], object]) -> None:
     def greet(connection: socket.socket) -> None:
         try:
             keep_alive(connection)
             connection.settimeout(30)
-            handle(tls.wrap_socket(connection, server_side=True))
+            handle(context.wrap_socket(connection, server_side=True))
         except OSError as error:
             log(f'a connection to port {port} failed: {error}')
 
@@ -81,11 +82,8 @@ def serve(settings: Settings) -> None:
     relaying.start()
     service: Any = Service(context, address)
     threading.Thread(target=watchdog.run, args=[context.cluster, service.progress], daemon=True).start()
-    control = server_tls()
-    control.verify_mode = ssl.CERT_REQUIRED
-    control.load_verify_locations(SECRETS / 'ca.crt')
-    listen(address, POOLER_PORT, server_tls(), context.poolers.add)
-    listen(address, CONTROL_PORT, control, lambda connection: Control(connection, ('', 0), service))
+    listen(address, POOLER_PORT, tls.server(), context.poolers.add)
+    listen(address, CONTROL_PORT, tls.server(verifies_clients=True), lambda connection: Control(connection, ('', 0), service))
     while relaying.is_alive():
         service.maintain()
         time.sleep(1)

@@ -2,13 +2,13 @@
 import subprocess
 import time
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import Failure, describe
 from hapg_agent.importer import bulk, fence, fingerprint, ownership, parameters, publisher, roles, scope
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.publisher import Position
 from hapg_agent.importer.settings import NAME, Database
 from hapg_agent.importer.state import Phase
-from hapg_agent.postgres.session import Error, Session
 
 MAX_RESTARTS = 3
 

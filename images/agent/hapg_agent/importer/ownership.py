@@ -1,9 +1,9 @@
 """Gives the objects of the source's superuser to the declared owner, because no application is a superuser in the cluster."""
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import quote
 from hapg_agent.importer import fence
 from hapg_agent.importer.scope import SCHEMAS
 from hapg_agent.importer.settings import NAME, Database, Settings
-from hapg_agent.postgres.session import Session
 
 # For each catalog: the owner's column and the rows. A function stays with the superuser if its owner could gain that role's rights.
 OWNED = {

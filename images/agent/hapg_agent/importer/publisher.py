@@ -3,12 +3,13 @@ import hashlib
 import time
 from typing import NamedTuple
 
+from hapg_agent.common import wal
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import Failure, wait_until
-from hapg_agent.importer import ddl_block
 from hapg_agent.copying.catalog import Table
+from hapg_agent.importer import ddl_block
 from hapg_agent.importer.settings import NAME, Database
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Error, Session
 
 HEARTBEAT = f'"{NAME}"."heartbeat"'
 
@@ -112,8 +113,7 @@ def create_slot(replication: Session, database: Database, temporary: bool = Fals
         if error.pgcode == '55P03':
             raise Failure('a transaction that has been open for more than 60 s prevents the creation of a replication slot') from error
         raise
-    high, low = lsn.split('/')
-    return int(high, 16) << 32 | int(low, 16), snapshot
+    return wal.position(lsn), snapshot
 
 
 def release_slot(session: Session, database: Database) -> None:

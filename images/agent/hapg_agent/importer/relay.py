@@ -2,13 +2,13 @@
 import asyncio
 import ipaddress
 import socket
-import ssl
 import struct
 from typing import Any
 
+from hapg_agent.common import tls
+from hapg_agent.common.https import keep_alive
 from hapg_agent.common.system import describe
-from hapg_agent.importer.settings import Settings, log, server_tls
-from hapg_agent.network import keep_alive
+from hapg_agent.importer.settings import Settings, log
 
 SSL_REQUEST = struct.pack('!ii', 8, 80877103)
 CANCEL_CODE = struct.pack('!i', 80877102)
@@ -35,12 +35,8 @@ class Endpoint:
 
     def __init__(self, host: str, port: int, root_certificate: str | None) -> None:
         self._host, self._port, self._verifies = host, port, bool(root_certificate)
-        self._tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self._tls = tls.foreign_client(root_certificate)
         self._tls.check_hostname = self._verifies and not is_address(host)
-        if root_certificate:
-            self._tls.load_verify_locations(root_certificate)
-        else:
-            self._tls.verify_mode = ssl.CERT_NONE
 
     async def open(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         reader, writer = await asyncio.open_connection(self._host, self._port)
@@ -89,7 +85,7 @@ async def forward(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) ->
 
 
 async def serve(settings: Settings, listener: socket.socket, root_certificate: str | None) -> None:
-    inner, endpoint = server_tls(), Endpoint(settings.host, settings.port, root_certificate)
+    inner, endpoint = tls.server(), Endpoint(settings.host, settings.port, root_certificate)
     # The event loop keeps only weak references to its tasks.
     tasks = set()
 

@@ -2,11 +2,11 @@
 import asyncio
 import struct
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import SECRETS, describe
 from hapg_agent.importer import relay, roles
 from hapg_agent.importer.settings import NAME, Database, Settings
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Error, Session
 
 # AuthenticationOk and AuthenticationSASL. A pooler has only the SCRAM keys of a client, and not its password.
 USABLE = (0, 10)

@@ -2,13 +2,13 @@
 import functools
 from typing import Any
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import quote
 from hapg_agent.copying import catalog, checksums, rows, sequences
-from hapg_agent.importer import fence
 from hapg_agent.copying.catalog import Table
+from hapg_agent.importer import fence
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.settings import Database
-from hapg_agent.postgres.session import Session
 
 CHUNK = 8 << 20
 INV_WRITE = 0x20000

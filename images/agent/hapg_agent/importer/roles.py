@@ -2,13 +2,13 @@
 import csv
 from typing import NamedTuple
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import SECRETS, describe
 from hapg_agent.copying.sessions import NO_LOGGING, is_transient
 from hapg_agent.importer import fence
 from hapg_agent.importer.settings import Database, Settings, listed
 from hapg_agent.postgres.passwords import matches
-from hapg_agent.postgres.session import Error, Session
 
 # These would give access to the members' files, including their secrets.
 DANGEROUS = ['pg_execute_server_program', 'pg_read_server_files', 'pg_write_server_files']

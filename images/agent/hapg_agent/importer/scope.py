@@ -1,10 +1,10 @@
 """The contents of a database that an import copies. The import's own schema is not among them."""
 import dataclasses
 
+from hapg_agent.common.session import Session
 from hapg_agent.copying import catalog
 from hapg_agent.copying.catalog import Table, not_of_extension
 from hapg_agent.importer.settings import NAME
-from hapg_agent.postgres.session import Session
 
 SCHEMAS = f"{catalog.SCHEMAS} AND nspname <> '{NAME}'"
 RELATIONS = f"SELECT * FROM ({catalog.RELATIONS}) c WHERE nspname <> '{NAME}'"

@@ -4,13 +4,13 @@ import threading
 import time
 from collections.abc import Callable
 
+from hapg_agent.common.session import Error
 from hapg_agent.common.system import Failure, describe, wait_until
 from hapg_agent.importer import bulk, examination, fence, loading, publisher, relay_check, roles, switch, verification
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.settings import listed, log
 from hapg_agent.importer.state import Phase, Store
 from hapg_agent.importer.stream import Stream
-from hapg_agent.postgres.session import Error
 
 SCHEMA_CHECK_SECONDS = 30
 ROW_CHECK_SECONDS = 600

@@ -1,10 +1,9 @@
 """What hapg tells the importer, and what all of its modules share."""
 import dataclasses
-import ssl
 import sys
 from collections.abc import Iterable
 
-from hapg_agent.common.system import SECRETS, Failure
+from hapg_agent.common.system import Failure
 
 # The name of the import's schema and publication, and the prefix of its slots and triggers.
 NAME = 'hapostgres_import'
@@ -57,9 +56,3 @@ def log(message: str) -> None:
 def listed(names: Iterable[str]) -> str:
     ordered = sorted(names)
     return ', '.join(ordered[:10]) + (f' and {len(ordered) - 10} more' if len(ordered) > 10 else '')
-
-
-def server_tls() -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(SECRETS / 'server.crt', SECRETS / 'server.crt.key')
-    return context

@@ -10,11 +10,11 @@ import psycopg2  # type: ignore[import]
 import psycopg2.extras  # type: ignore[import]
 
 from hapg_agent.cluster import login
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import SEARCH_PATH, options
 from hapg_agent.common.system import SECRETS
 from hapg_agent.copying.sessions import OPTIONS, TIMEOUTS, as_option
 from hapg_agent.importer.settings import NAME, Database, Settings
-from hapg_agent.postgres.session import Session
 
 
 class Server:

@@ -13,6 +13,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import Failure, describe, wait_until
 from hapg_agent.copying.sessions import is_transient
 from hapg_agent.importer import bulk, publisher, scope
@@ -20,7 +21,6 @@ from hapg_agent.importer.pgoutput import Translator
 from hapg_agent.importer.publisher import Position
 from hapg_agent.importer.settings import NAME, Database, Gap, log
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Error, Session
 
 # Several transactions share one commit, which waits for a synchronous replica.
 COMMIT_SECONDS = 0.2

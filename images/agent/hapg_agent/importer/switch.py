@@ -6,6 +6,7 @@ point, settle() can complete it from the state alone.
 import contextlib
 import time
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import Failure, in_parallel
 from hapg_agent.importer import fence, fingerprint, loading, publisher, scope
 from hapg_agent.importer.context import Context
@@ -13,7 +14,6 @@ from hapg_agent.importer.remainder import Remainder
 from hapg_agent.importer.settings import Database
 from hapg_agent.importer.state import Phase
 from hapg_agent.importer.verification import CATCH_UP_SECONDS
-from hapg_agent.postgres.session import Session
 
 PAUSED_CATCH_UP_SECONDS = 10
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from hapg_agent.common.server import IsolatedServer
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure, describe
 from hapg_agent.copying import catalog
@@ -13,7 +14,6 @@ from hapg_agent.importer import bulk, fence, ownership, parameters, roles
 from hapg_agent.importer.findings import Findings
 from hapg_agent.importer.settings import Database, Settings
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Error, Session
 
 COPIED = ['shared_preload_libraries', 'max_locks_per_transaction']
 OPTIONS = {

@@ -3,6 +3,7 @@ import enum
 import time
 from collections.abc import Iterator
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import describe
 from hapg_agent.copying.sessions import is_transient
 from hapg_agent.importer import bulk, parameters
@@ -10,7 +11,6 @@ from hapg_agent.importer.findings import Findings, add
 from hapg_agent.importer.scope import RELATIONS
 from hapg_agent.importer.settings import Settings
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Error, Session
 
 
 class Result(enum.Enum):

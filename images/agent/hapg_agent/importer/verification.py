@@ -1,11 +1,11 @@
 """Compares the tables of both servers at the same commit, while clients continue to write."""
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import Failure, describe, in_parallel
 from hapg_agent.copying import checksums, comparison
-from hapg_agent.importer import publisher, scope, validity
 from hapg_agent.copying.catalog import Table
+from hapg_agent.importer import publisher, scope, validity
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.settings import NAME, Database, listed
-from hapg_agent.postgres.session import Error, Session
 
 CATCH_UP_SECONDS = 300
 # The import or the manifest changes these deliberately.

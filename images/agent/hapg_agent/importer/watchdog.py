@@ -3,11 +3,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import describe
 from hapg_agent.importer.settings import NAME, log
 from hapg_agent.importer.sql import Server
 from hapg_agent.importer.state import Phase
-from hapg_agent.postgres.session import Error, Session
 
 INTERVAL_SECONDS = 15
 TOLERATED_LAG_SECONDS = 60

@@ -1,1 +1,1 @@
-"""Jobs that run with a member's directory mounted."""
+"""The process that runs beside Patroni. It watches the postmaster, lets a replica rejoin, and writes the heartbeat."""

@@ -1,1 +1,1 @@
-"""Patroni's REST API and keys."""
+"""The jobs that use Patroni's REST API and its keys in etcd."""

@@ -2,9 +2,9 @@
 import json
 
 from hapg_agent.cluster import Cluster
+from hapg_agent.common.etcd import Client, put
 from hapg_agent.common.system import Json, retry
 from hapg_agent.election.record import WITNESSES, Operations
-from hapg_agent.etcd.client import Client, put
 
 
 class Keys:
@@ -35,4 +35,4 @@ class Keys:
 def clear(cluster: Cluster, members: list[str], prefix: str, patience: float) -> None:
     """Makes Patroni accept data with any system identifier, and elect any member. The members that stay stopped are not awaited."""
     operations = Operations(prefix).waive('sync', 'initialize', WITNESSES)
-    retry(lambda: Client.of(cluster, *members).call('kv/txn', success=operations), patience)
+    retry(lambda: cluster.etcd(*members).call('kv/txn', success=operations), patience)

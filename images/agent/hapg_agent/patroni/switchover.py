@@ -13,10 +13,10 @@ from typing import Any
 
 from hapg_agent import network
 from hapg_agent.cluster import Cluster
+from hapg_agent.common import https
 from hapg_agent.common.system import Failure, Json, background, describe, in_parallel, wait_until
-from hapg_agent.patroni import api
-from hapg_agent.pooler import control
-from hapg_agent.pooler.transactions import PooledTransactions
+from hapg_agent.pgbouncer.pause import paused
+from hapg_agent.pgbouncer.transactions import PooledTransactions
 from hapg_agent.postgres import replay
 from hapg_agent.postgres.polling import Polling
 from hapg_agent.postgres.slots import CONFIRMATION, SLOW_CONSUMERS, await_copies
@@ -189,18 +189,18 @@ class Switchover:
         body = json.dumps({'leader': self.leader, 'candidate': self.candidate})
         for member in sorted(self.cluster.members, key=lambda name: name != self.leader):
             try:
-                status, text = api.send(self.cluster, member, 'POST', '/switchover', body, timeout)
+                status, text = self.cluster.patroni(member).send('POST', '/switchover', body, timeout)
                 # Patroni stops waiting after some seconds, while the switchover continues.
                 return None if status == 200 or 'status unknown' in text else f'Patroni returned {status}: {text}'
             except OSError as error:
                 reason = describe(error)
-                if not isinstance(error, network.Unreachable):
+                if not isinstance(error, https.Unreachable):
                     break
         return reason
 
     def _is_promoted(self) -> bool:
         with contextlib.suppress(OSError):
-            return api.send(self.cluster, self.candidate, 'GET', '/standby-leader' if self.standby else '/primary', timeout=2)[0] == 200
+            return self.cluster.patroni(self.candidate).send('GET', '/standby-leader' if self.standby else '/primary', timeout=2)[0] == 200
         return False
 
     def _follow(self, proxy: str) -> None:
@@ -236,7 +236,7 @@ def run(
             contextlib.closing(switchover.session),
         ):
             switchover.prepare(replays, transactions, preparation_timeout)
-            pause = control.paused(cluster, drain, warn, before_drain=lambda: transactions.terminate(warn))
+            pause = paused(cluster, drain, warn, before_drain=lambda: transactions.terminate(warn))
             with pause if hold else contextlib.nullcontext():
                 if drain:
                     switchover.reach('paused')

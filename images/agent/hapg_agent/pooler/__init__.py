@@ -1,1 +1,1 @@
-"""The PgBouncer services."""
+"""The process that runs beside PgBouncer. Its image has only the minimal part of the standard library."""

@@ -27,10 +27,10 @@ SELECT CASE WHEN wait_event IN ('RecoveryWalStream', 'RecoveryApplyDelay')
 FROM (SELECT) one LEFT JOIN ({work.STARTUP}) startup ON true
 '''
 # A cancellation does not end an idle transaction, a query that waits for its client, or a function that catches it.
-RELEASE = f'''
-SELECT s.*, CASE WHEN state = 'active' AND pid || ' ' || started <> ALL (string_to_array('{{canceled}}', ','))
+RELEASE = '''
+SELECT s.*, CASE WHEN state = 'active' AND pid || ' ' || started <> ALL (string_to_array('{canceled}', ','))
   THEN pg_cancel_backend(pid) ELSE pg_terminate_backend(pid) END
-FROM ({work.SESSIONS}) s JOIN pg_stat_activity USING (pid) WHERE blocks_replay
+FROM ({sessions}) s JOIN pg_stat_activity USING (pid) WHERE blocks_replay
 '''
 
 
@@ -43,7 +43,7 @@ class Replay:
         # A follower's queries are kept until the candidate has caught up, because the switchover may still be refused.
         self._is_awaited = False
         self.canceled: dict[str, Json] = {}
-        self._session = work.polling(cluster, member)
+        self._session, self._sessions_query = Polling(cluster.as_superuser(member)), work.sessions(cluster)
         self._state: Json | None = None
         self._error = 'no response'
         self._canceled_at: int | None = None
@@ -97,7 +97,7 @@ class Replay:
         return POLL if self.clients_wait or is_new_conflict else PATIENCE
 
     def _release(self, position: int) -> None:
-        sessions = self._session.records(RELEASE.replace('{canceled}', ','.join(self.canceled)))
+        sessions = self._session.records(RELEASE.format(sessions=self._sessions_query, canceled=','.join(self.canceled)))
         found = {work.identity(session): session for session in sessions}
         if position == self._canceled_at and found.keys() - self.canceled.keys():
             self._narrowed = time.monotonic()

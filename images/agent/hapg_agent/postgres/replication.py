@@ -1,8 +1,6 @@
 """WAL positions and replication clients."""
-import re
-
 from hapg_agent.cluster import Cluster, login
-from hapg_agent.common import sql
+from hapg_agent.common import wal
 from hapg_agent.common.system import Json, read_each
 
 STATE = "SELECT pg_is_in_recovery(), to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS')"
@@ -11,11 +9,6 @@ RESTORE_POINT = '''
 SELECT pg_create_restore_point(:'name'), to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.MS');
 SELECT pg_switch_wal();
 '''
-
-
-def past_timelines(history: str) -> dict[str, int]:
-    """Returns where each timeline of a history file ends."""
-    return {timeline: sql.position(end) for timeline, end in re.findall(r'(?m)^(\d+)\t([0-9A-F]+/[0-9A-F]+)', history)}
 
 
 def positions(cluster: Cluster, servers: dict[str, int]) -> Json:
@@ -27,8 +20,8 @@ def positions(cluster: Cluster, servers: dict[str, int]) -> Json:
         system, timeline, end, _ = sender.rows('IDENTIFY_SYSTEM', 'replication=true', timeout=15)[0]
         history = sender.rows(f'TIMELINE_HISTORY {timeline}', 'replication=true', timeout=15)[0][1] if timeline != '1' else ''
         return {
-            'is_standby': standby == 't', 'system': system, 'timeline': int(timeline), 'past': past_timelines(history),
-            'bytes': sql.position(end), 'last_transaction': last,
+            'is_standby': standby == 't', 'system': system, 'timeline': int(timeline), 'past': wal.ends(history),
+            'bytes': wal.position(end), 'last_transaction': last,
         }
 
     return read_each(read, servers)

@@ -2,9 +2,8 @@
 import time
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.sql import Endpoint
+from hapg_agent.common.sql import Endpoint, literal
 from hapg_agent.common.system import Json, read_each
-from hapg_agent.postgres.polling import Polling
 
 # A transaction is listed from this age in seconds. A backup, a dump and an index build are listed at any age.
 LONG = 10
@@ -39,16 +38,16 @@ FROM pg_stat_activity, LATERAL (SELECT
   END AS kind,
   pid IN ({BLOCKERS}) AS blocks_replay,
   application_name IN ('Patroni heartbeat', 'Patroni restapi') AND usename = current_user
-    OR usename = :'monitor' AND application_name !~ 'psql$' AS is_housekeeping
+    OR usename = {{monitor}} AND application_name !~ 'psql$' AS is_housekeeping
 ) class, LATERAL (SELECT
   CASE WHEN kind = 'Backup' THEN backend_start ELSE coalesce(least(xact_start, query_start), backend_start) END AS started
 ) since
 WHERE (backend_type = 'client backend' OR kind = 'Backup') AND pid <> pg_backend_pid()
-  AND (blocks_replay OR kind <> 'Transaction' OR NOT is_housekeeping AND xact_start < clock_timestamp() - :long * interval '1 s')
+  AND (blocks_replay OR kind <> 'Transaction' OR NOT is_housekeeping AND xact_start < clock_timestamp() - {{long}} * interval '1 s')
 ORDER BY blocks_replay DESC, kind = 'Transaction', since.started, pid
 '''
 WORK = f'''
-SELECT ARRAY(SELECT to_json(s) FROM ({SESSIONS}) s) AS sessions, pg_last_wal_replay_lsn() AS replayed, {PAUSED} AS replay_paused
+SELECT ARRAY(SELECT to_json(s) FROM ({{sessions}}) s) AS sessions, pg_last_wal_replay_lsn() AS replayed, {PAUSED} AS replay_paused
 '''
 
 
@@ -56,14 +55,14 @@ def identity(session: Json) -> str:
     return f"{session['pid']} {session['started']}"
 
 
-def describe(sessions: list[Json]) -> str:
-    listed = [f"process {s['pid']} of role {s['role']} in database {s['database']} after {s['seconds']} s" for s in sessions[:3]]
-    return ', '.join(listed) + (f' and {len(sessions) - 3} more' if len(sessions) > 3 else '')
+def describe(found: list[Json]) -> str:
+    listed = [f"process {s['pid']} of role {s['role']} in database {s['database']} after {s['seconds']} s" for s in found[:3]]
+    return ', '.join(listed) + (f' and {len(found) - 3} more' if len(found) > 3 else '')
 
 
-def polling(cluster: Cluster, member: str, long: int = LONG) -> Polling:
-    """A session that can run SESSIONS."""
-    return Polling(cluster.as_superuser(member), monitor=cluster.monitor_user, long=long)
+def sessions(cluster: Cluster, long: int = LONG) -> str:
+    """Returns the query that lists the sessions."""
+    return SESSIONS.format(monitor=literal(cluster.monitor_user), long=long)
 
 
 def blocks_replay(work: Json) -> bool:
@@ -73,16 +72,16 @@ def blocks_replay(work: Json) -> bool:
 def read_member(cluster: Cluster, server: Endpoint) -> Json:
     """Short conflicts are normal, so replay counts as blocked only if it is at the same position a second later."""
     def sample() -> Json:
-        return server.with_options('statement_timeout=5s').records(WORK, timeout=15, monitor=cluster.monitor_user, long=LONG)[0]
+        return server.with_options('statement_timeout=5s').records(WORK.format(sessions=sessions(cluster)), timeout=15)[0]
 
     work = first = sample()
     if blocks_replay(first):
         time.sleep(1)
         work = sample()
-    sessions = work['sessions']
+    found = work['sessions']
     if work['replayed'] != first['replayed']:
-        sessions = [s | {'blocks_replay': False} for s in sessions if s['kind'] != 'Transaction' or s['seconds'] >= LONG]
-    return {'sessions': sessions, 'replay_paused': work['replay_paused']}
+        found = [s | {'blocks_replay': False} for s in found if s['kind'] != 'Transaction' or s['seconds'] >= LONG]
+    return {'sessions': found, 'replay_paused': work['replay_paused']}
 
 
 def read(cluster: Cluster) -> Json:

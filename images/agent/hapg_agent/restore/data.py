@@ -2,12 +2,12 @@
 import re
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common import disk
+from hapg_agent.common import disk, wal
 from hapg_agent.common.recovery import Recovery
 from hapg_agent.common.system import Failure, Json, secret
-from hapg_agent.member import directory, installation
-from hapg_agent.member.directory import DATA, HOME
 from hapg_agent.restore.route import Route, fetch, replay
+from hapg_agent.storage import directory, installation
+from hapg_agent.storage.directory import DATA, HOME
 
 NEW = HOME / 'data.restoring'
 # Contains "ID recovered|TIME|TIMELINE" once NEW is complete. Earlier releases wrote the same format.
@@ -89,7 +89,7 @@ def recover(server: Recovery, route: Route) -> list[str]:
     """Returns the time of the last transaction, and the new timeline."""
     # PostgreSQL starts the first timeline that has no history file. An archive would reject WAL with a name that it already has.
     for timeline in range(2, route.last_timeline + 1):
-        (NEW / f'pg_wal/{timeline:08X}.history').touch()
+        (NEW / 'pg_wal' / wal.history_name(timeline)).touch()
     time = replay(server, route, **RETAIN_WAL)
     # The timeline's first commit records when it started.
     return [time, server.endpoint.value('SELECT timeline_id, pg_current_xact_id() FROM pg_control_checkpoint()')]

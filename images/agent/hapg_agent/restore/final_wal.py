@@ -1,11 +1,10 @@
 """Archives the last writes before a restore."""
-import re
 from pathlib import Path
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common import server
+from hapg_agent.common import pgbackrest, server
 from hapg_agent.common.system import Failure, run
-from hapg_agent.member.directory import DATA, hold
+from hapg_agent.storage.directory import DATA, hold
 
 SWITCH = r'''
 -- Recovery to a time requires a later commit in the archive.
@@ -43,9 +42,8 @@ def push() -> None:
     """Archives the WAL that a stopped leader has left. A clean shutdown closes the last segment that contains commits."""
     hold()
     # With a queue limit, dropped WAL would count as archived.
-    Path('/tmp/push.conf').write_text(re.sub('(?m)^archive-push-queue-max=.*', '', Path('/etc/pgbackrest/pgbackrest.conf').read_text()))
-    environment = {'PGBACKREST_CONFIG': '/tmp/push.conf', 'PGBACKREST_SPOOL_PATH': '/tmp/spool'}
+    pgbackrest.reconfigure(Path('/tmp/push.conf'), 'archive-push-queue-max=')
     for ready in sorted(DATA.glob('pg_wal/archive_status/*.ready')):
-        run('pgbackrest-push', f'pg_wal/{ready.stem}', cwd=DATA, environment=environment)
+        run('pgbackrest-push', f'pg_wal/{ready.stem}', cwd=DATA, environment={'PGBACKREST_SPOOL_PATH': '/tmp/spool'})
     if 'shut down' not in server.control(DATA)[server.STATE]:
         raise Failure('the leader did not shut down cleanly, so its last WAL segment is incomplete')

@@ -1,14 +1,11 @@
 """Restores the files of a selected backup, and replays the WAL to the target."""
 import dataclasses
 import os
-import re
 from pathlib import Path
 
+from hapg_agent.common import pgbackrest
 from hapg_agent.common.recovery import Recovery
-from hapg_agent.common.system import Failure, Json, execute, tail
-
-# pgBackRest's errors for a wrong checksum, an invalid format, a truncated file, a missing file and failed decryption.
-CORRUPT = (26, 29, 42, 55, 95)
+from hapg_agent.common.system import Failure, Json
 
 
 @dataclasses.dataclass(frozen=True)
@@ -24,17 +21,13 @@ class Route:
 
 
 def fetch(route: Route, data: Path, *options: str) -> None:
-    # If pgBackRest 2.55.1 knows several repositories, it reads all but the first as unencrypted.
-    configuration = Path('/etc/pgbackrest/pgbackrest.conf').read_text()
-    Path('/tmp/pgbackrest.conf').write_text(re.sub(rf'(?m)^repo(?!{route.repository}-)\d*-.*\n', '', configuration))
+    pgbackrest.use_repository(route.repository)
     # The recovery inherits these. A job has no space for prefetched WAL.
     os.environ.update(
-        PGBACKREST_CONFIG='/tmp/pgbackrest.conf', PGBACKREST_PG1_PATH=str(data), PGBACKREST_ARCHIVE_ASYNC='n',
+        PGBACKREST_PG1_PATH=str(data), PGBACKREST_ARCHIVE_ASYNC='n',
         PGBACKREST_LOG_LEVEL_CONSOLE='warn', PGBACKREST_LOCK_PATH='/tmp', PGBACKREST_SPOOL_PATH='/tmp',
     )
-    status, output, error = execute('pgbackrest', f'--set={route.backup}', f'--target-timeline={route.timeline}', *options, 'restore')
-    if status:
-        raise Failure(f'pgBackRest could not restore the backup: {tail(output + error, 5)}', 'corrupt' if status in CORRUPT else 'failed')
+    pgbackrest.restore(route.backup, f'--target-timeline={route.timeline}', *options)
 
 
 def replay(server: Recovery, route: Route, **settings: object) -> str:

@@ -2,9 +2,9 @@
 import os
 import time
 
+from hapg_agent.common.etcd import Unavailable
+from hapg_agent.common.session import Error
 from hapg_agent.common.system import Failure, run, tail, wait_until
-from hapg_agent.etcd.client import Unavailable
-from hapg_agent.postgres.session import Error
 from hapg_agent.upgrade import sql
 from hapg_agent.upgrade.settings import Settings, log
 from hapg_agent.upgrade.store import Phase, Store

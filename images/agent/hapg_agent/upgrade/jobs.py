@@ -7,8 +7,8 @@ from pathlib import Path
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.disk import remove
 from hapg_agent.common.system import Failure, Json
-from hapg_agent.member import installation
-from hapg_agent.member.directory import HOME
+from hapg_agent.storage import installation
+from hapg_agent.storage.directory import HOME
 from hapg_agent.upgrade import completion, member, rehearsal, rollback, shutdown
 from hapg_agent.upgrade.settings import WORK, Settings
 from hapg_agent.upgrade.store import Phase, Store
@@ -38,8 +38,8 @@ def progress(state: Json) -> Json:
 
 
 def run(cluster: Cluster, command: str, name: str, settings: Settings) -> object:
-    # The entrypoint runs this directory before Patroni.
-    if not Path('/usr/local/lib/upgrade').is_dir():
+    # A member converts its data only if the entrypoint looks for this file.
+    if 'upgrade/settings.json' not in Path('/usr/local/bin/entrypoint').read_text(errors='replace'):
         raise Failure("the Patroni image does not support major upgrades. Deploy this release's images with the old postgres.version first")
     os.umask(0o077)
     commands: dict[str, Callable[[Settings], object]] = {

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any
 
 from hapg_agent.common.disk import remove, rename, write
+from hapg_agent.common.etcd import Unavailable
 from hapg_agent.common.server import CHECKPOINT, STATE, SYSTEM_ID
+from hapg_agent.common.session import Error
 from hapg_agent.common.system import Failure, run, tail, wait_until
-from hapg_agent.etcd.client import Unavailable
-from hapg_agent.member.directory import DATA, HOME
-from hapg_agent.postgres.session import Error
+from hapg_agent.storage.directory import DATA, HOME
 from hapg_agent.upgrade import relink, slots, sql
 from hapg_agent.upgrade.server import Server, new_server, old_server
 from hapg_agent.upgrade.settings import SETTINGS, WORK, Settings, log

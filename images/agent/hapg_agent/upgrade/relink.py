@@ -6,9 +6,9 @@ from collections.abc import Container
 from pathlib import Path
 
 from hapg_agent.common.disk import files, remove
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import Failure, run
-from hapg_agent.member.directory import DATA
-from hapg_agent.postgres.session import Session
+from hapg_agent.storage.directory import DATA
 from hapg_agent.upgrade.settings import WORK
 
 PACKAGE = WORK / 'catalog.tar.gz'

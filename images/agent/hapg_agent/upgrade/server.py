@@ -5,8 +5,8 @@ from pathlib import Path
 from hapg_agent.common.disk import files
 from hapg_agent.common.server import IsolatedServer
 from hapg_agent.common.system import Failure, run, tail
-from hapg_agent.member import installation
-from hapg_agent.member.directory import DATA
+from hapg_agent.storage import installation
+from hapg_agent.storage.directory import DATA
 from hapg_agent.upgrade import sql
 from hapg_agent.upgrade.settings import Settings
 

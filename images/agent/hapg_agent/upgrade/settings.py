@@ -3,7 +3,7 @@ import dataclasses
 import sys
 from typing import Any
 
-from hapg_agent.member.directory import HOME
+from hapg_agent.storage.directory import HOME
 
 # The entrypoint runs this program if WORK contains the settings.
 WORK = HOME / 'upgrade'

@@ -6,11 +6,10 @@ import time
 from hapg_agent import network
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.server import CHECKPOINT, STATE, SYSTEM_ID
+from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import Failure, wait_until
-from hapg_agent.member.directory import DATA
-from hapg_agent.patroni import api
-from hapg_agent.pooler.control import paused
-from hapg_agent.postgres.session import Error, Session
+from hapg_agent.pgbouncer.pause import paused
+from hapg_agent.storage.directory import DATA
 from hapg_agent.upgrade import checks, slots, sql
 from hapg_agent.upgrade.server import old_server
 from hapg_agent.upgrade.settings import WORK, Settings, log
@@ -34,7 +33,7 @@ def pause_patroni(cluster: Cluster, settings: Settings) -> None:
         raise Failure('indexes that depend on a collation were created or dropped after the checks')
     store = Store(settings)
     store.advance((Phase.PREPARED, Phase.PAUSED), Phase.PAUSED, store.configure({'pause': True}))
-    if not wait_until(lambda: all(api.get(cluster, member, '/patroni').get('pause') for member in settings.members), STOP, 0.5):
+    if not wait_until(lambda: all(cluster.patroni(member).get('/patroni').get('pause') for member in settings.members), STOP, 0.5):
         raise Failure(f'not all members entered maintenance mode within {STOP} s')
     for member in settings.members:
         with sql.remote(settings, settings.old_version, member).connect() as session:

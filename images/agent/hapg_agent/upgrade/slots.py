@@ -1,8 +1,8 @@
 """Carries logical slots over from the versions before 17, whose slots pg_upgrade does not preserve."""
 from typing import Any
 
+from hapg_agent.common.session import Session
 from hapg_agent.common.system import wait_until
-from hapg_agent.postgres.session import Session
 from hapg_agent.postgres.slots import CONFIRMATION, SLOW_CONSUMERS
 from hapg_agent.upgrade.server import Server
 from hapg_agent.upgrade.settings import log

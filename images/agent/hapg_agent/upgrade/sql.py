@@ -2,8 +2,8 @@
 from collections.abc import Iterator
 
 from hapg_agent.cluster import login
+from hapg_agent.common.session import Session
 from hapg_agent.common.sql import DATABASES, Endpoint, options
-from hapg_agent.postgres.session import Session
 from hapg_agent.upgrade.settings import Settings
 
 

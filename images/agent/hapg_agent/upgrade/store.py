@@ -3,8 +3,8 @@ import enum
 import json
 from typing import Any
 
+from hapg_agent.common.etcd import Client, encode, put
 from hapg_agent.common.system import Failure, Json
-from hapg_agent.etcd.client import Client, encode, put
 from hapg_agent.patroni.keys import Keys
 from hapg_agent.upgrade.settings import Settings
 

@@ -5,7 +5,7 @@ Version 18 uses the database's collation provider for that, and earlier versions
 import re
 from collections.abc import Iterator
 
-from hapg_agent.postgres.session import Session
+from hapg_agent.common.session import Session
 from hapg_agent.upgrade.settings import Settings
 from hapg_agent.upgrade.sql import Connector
 

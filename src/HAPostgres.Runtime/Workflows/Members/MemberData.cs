@@ -59,9 +59,9 @@ internal sealed class MemberData(CommandContext context)
                     + "member with --member NAME."
         );
 
-    [AgentJob("aside", "member.directory.retain")]
+    [AgentJob("aside", "storage.directory.retain")]
     internal sealed record Retain(string Id) : IAgentRequest<Done>;
 
-    [AgentJob("discard", "member.directory.discard")]
+    [AgentJob("discard", "storage.directory.discard")]
     internal sealed record Discard : IAgentRequest<string[]>;
 }

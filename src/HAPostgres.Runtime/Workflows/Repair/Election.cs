@@ -113,16 +113,16 @@ internal sealed class Election(CommandContext context, ClusterState state)
             (await Observation.OfAsync(() => ClusterRecord.ReadAsync(context, cancel), cancel)).Known is { Configuration.Length: > 0 };
     }
 
-    [AgentJob("examine", "election.jobs.examine")]
+    [AgentJob("examine", "patroni.election.examine")]
     internal sealed record Examine(string[] Members, string Prefix, string Member, int Priority) : IAgentRequest<Done>;
 
-    [AgentJob("select-leader", "election.jobs.select")]
+    [AgentJob("select-leader", "patroni.election.select")]
     internal sealed record Select(string[] Members, string Prefix, string Member) : IAgentRequest<bool>;
 
-    [AgentJob("confirm-record", "election.jobs.confirm")]
+    [AgentJob("confirm-record", "patroni.election.confirm")]
     internal sealed record Confirm(string[] Members, string Prefix) : IAgentRequest<Done>;
 
-    [AgentJob("release", "election.jobs.release")]
+    [AgentJob("release", "patroni.election.release")]
     internal sealed record Release : IAgentRequest<Done>;
 
     [AgentJob("restart-patroni", "host.engine.restart_patroni")]

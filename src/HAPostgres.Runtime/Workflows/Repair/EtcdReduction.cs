@@ -70,6 +70,6 @@ internal sealed class EtcdReduction(CommandContext context, ClusterState state)
     [AgentJob("reduce-etcd", "etcd.membership.reduce")]
     internal sealed record Reduce(string[] Members, int Port, double Patience) : IAgentRequest<string>;
 
-    [AgentJob("discard-record", "election.jobs.discard")]
+    [AgentJob("discard-record", "patroni.election.discard")]
     internal sealed record Discard(string Member, int Port, string Prefix) : IAgentRequest<Done>;
 }

@@ -88,6 +88,6 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
         }
     }
 
-    [AgentJob("auto-conf", "member.directory.disable_settings")]
+    [AgentJob("auto-conf", "storage.directory.disable_settings")]
     internal sealed record Disable(string[] Names) : IAgentRequest<Done>;
 }

@@ -141,6 +141,6 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     [AgentJob("undo", "restore.data.undo")]
     internal sealed record Undo(string Id) : IAgentRequest<Done>;
 
-    [AgentJob("export", "member.installation.lend")]
+    [AgentJob("export", "storage.installation.lend")]
     internal sealed record Lend(int Version) : IAgentRequest<Done>;
 }

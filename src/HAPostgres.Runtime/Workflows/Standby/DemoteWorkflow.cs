@@ -177,6 +177,6 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
             );
     }
 
-    [AgentJob("last-position", "member.directory.last_position", Reads = true)]
+    [AgentJob("last-position", "storage.directory.last_position", Reads = true)]
     internal sealed record LastPosition : IAgentRequest<long>;
 }

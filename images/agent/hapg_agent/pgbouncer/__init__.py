@@ -1,0 +1,1 @@
+"""The jobs that use the poolers' consoles."""

@@ -1,0 +1,1 @@
+"""The service of a backup repository, and the selection of a backup for a restore or a new replica."""

@@ -1,0 +1,1 @@
+"""Jobs that run with a member's directory mounted."""
