@@ -38,7 +38,8 @@ class Patches(unittest.TestCase):
     def interrupted_rewind(self) -> MagicMock:
         postgresql = MagicMock(major_version=170000, data_dir=self.enterContext(tempfile.TemporaryDirectory()))
         postgresql.get_guc_value.return_value = ''
-        postgresql.cancellable.call.return_value = None
+        # The election permits the rewind, and pg_rewind is then canceled.
+        postgresql.cancellable.call.side_effect = lambda command, **_: 0 if 'hapg_agent.election' in command else None
         Rewind.pg_rewind(MagicMock(_postgresql=postgresql), {})
         return postgresql
 

@@ -9,6 +9,8 @@ from hapg_agent.common import etcd
 from hapg_agent.election.member import Member
 from hapg_agent.election.witness import FILE, Witness
 
+SETTINGS = {'name': 'a', 'namespace': 'service', 'scope': 'orders', 'tags': {}, 'bootstrap': {'dcs': {'hapostgres_members': ['a', 'b']}}}
+
 
 class Etcd:
     """Implements the requests of a member that reads the record and writes its witness."""
@@ -32,7 +34,7 @@ class ReadOnlyDisk(unittest.TestCase):
         (data / FILE).parent.mkdir()
         Witness(count=50, member='a').save(data)
         self.enterContext(mock.patch.object(Member, 'connect', return_value=store))
-        member = Member({'name': 'a', 'namespace': 'service', 'scope': 'orders', 'tags': {}, 'postgresql': {'data_dir': data}})
+        member = Member(SETTINGS | {'postgresql': {'data_dir': data}})
 
         with mock.patch.object(Witness, 'save', side_effect=OSError('read-only file system')):
             # etcd has lost all keys. Another member then becomes the leader, and writes the record.

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace HAPostgres.Runtime.Backups;
 
-/// <summary>With what a restore begins and where it goes, as recovery-path.py decided: nothing else chooses a backup.</summary>
+/// <summary>The backup and the timeline that hapg_agent/repository/recovery_path.py has selected for a restore.</summary>
 /// <param name="Repository">The repository's service.</param>
 /// <param name="Number">Its number in pgBackRest's options.</param>
 /// <param name="Backup">The label of the backup to begin with.</param>

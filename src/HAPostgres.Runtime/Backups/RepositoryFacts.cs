@@ -38,7 +38,7 @@ public sealed record RepositoryFacts(
     internal string? LossUnknown { get; init; }
 
     /// <param name="repository">The repository's service.</param>
-    /// <param name="json">What the image's backup-schedule says when it is asked for facts.</param>
+    /// <param name="json">The result of facts in hapg_agent/repository/schedule.py.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
     internal static RepositoryFacts Parse(string repository, string json)
     {

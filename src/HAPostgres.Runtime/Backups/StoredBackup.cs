@@ -53,7 +53,7 @@ public sealed record StoredBackup(
 {
     private const string BadWal = "bad-wal";
 
-    /// <summary>The annotations with which a repository's verification marks a backup, as in hapostgres_repository.py.</summary>
+    /// <summary>The annotations with which a repository's verification marks a backup, as in repository/contents.py.</summary>
     private static readonly string[] s_faults = ["bad-files", BadWal, "bad-restore", "bad-data"];
 
     /// <summary>Why the backup, or a backup that it depends on, is known to be bad; null if it is not.</summary>

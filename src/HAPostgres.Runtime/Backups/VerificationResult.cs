@@ -45,7 +45,7 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
     /// <summary>False in the results of earlier releases, which do not record it.</summary>
     private bool TrialPassed { get; init; }
 
-    /// <param name="json">What the image's backup-verify wrote.</param>
+    /// <param name="json">The result of hapg_agent/repository/verification.py.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
     internal static VerificationResult Parse(string repository, string json) => Read(repository, JsonElement.Parse(json));
 
