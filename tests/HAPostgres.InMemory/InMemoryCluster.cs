@@ -250,7 +250,6 @@ internal sealed class InMemoryCluster : IDisposable
             "updates" => Updates,
             "image" => Contents(job.Image),
             "pull" => new(""),
-            "pooler-image" => new("1"),
             _ => throw new NotSupportedException(job.Purpose),
         };
 

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
 using Xunit;
 using static HAPostgres.Runtime.Tests.OperationCase;
@@ -85,13 +84,6 @@ public class NotificationTests
             string said = await Notify();
             Assert.Contains("heartbeat URL accepted", said, StringComparison.Ordinal);
             Assert.DoesNotMatch("not tested|token|Teams", said);
-
-            // An earlier version kept the URL's secret, but did not use it with a custom configuration.
-            var labels = cluster.Swarm.Services.Single(static s => s.Spec!.Name == "orders_prometheus").Spec!.Labels!;
-            labels[StackLabels.Version] = "0.3.0.1276";
-            Assert.Contains(isCustom ? "sends no heartbeat" : "heartbeat URL accepted", await Notify(), StringComparison.Ordinal);
-            labels[StackLabels.Version] = "0.4.2-alpha.0.3";
-            Assert.Contains("heartbeat URL accepted", await Notify(), StringComparison.Ordinal);
 
             alert = Accepted("msteamsv2");
             Assert.Contains("Check that the message is in the channel", await Notify(), StringComparison.Ordinal);

@@ -13,7 +13,7 @@ namespace HAPostgres.Runtime.Cli;
 
 /// <summary>
 /// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished operation,
-/// maintenance mode, and service updates in progress. The command's token is canceled if the lock is lost.
+/// outdated images, maintenance mode, and service updates in progress. The command's token is canceled if the lock is lost.
 /// </summary>
 internal static class ClusterGuard
 {
@@ -57,7 +57,7 @@ internal static class ClusterGuard
             {
                 if (request.Guard.WhileUnfinished != WhileUnfinished.Allowed)
                     await CheckUnfinishedAsync(context, request, cancel);
-                await UseRevisionsAsync(context, request, cancel);
+                await CheckImagesAsync(context, request, cancel);
             }
             return await work(cancel);
         }
@@ -76,14 +76,16 @@ internal static class ClusterGuard
         }
     }
 
-    /// <summary>An operation could undo an update without them. The jobs of other commands fall back to the running images.</summary>
-    private static async Task UseRevisionsAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
+    private static async Task CheckImagesAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
     {
+        // Without the revisions, an operation could undo a security update. The jobs of other commands use the running images.
         var revisions = await Observation.OfAsync(() => new DeploymentHistory(context).RevisionsAsync(cancel), cancel);
         if (revisions.IsSeen(out _, out string? reason) || request.Guard.Operation is not null)
             context.UseRevisions(revisions.Need("The names of the deployed images", "Nothing was changed. Run the command again."));
         else
             context.Report.Warn("images", $"could not read the names of the deployed images: {reason}");
+        if (request.Guard.Needs is { } image)
+            await image.RequireAsync(context, cancel);
     }
 
     private static async Task PrepareAsync(CommandContext context, GuardRequest request, string? previousOwner, CancellationToken cancel)
@@ -118,7 +120,7 @@ internal static class ClusterGuard
                 $"{context.Topology.Name} is stopped, and '{request.Command}' requires a running cluster. Nothing was changed.",
                 $"Run 'start', then '{request.Command}' again."
             );
-        await UseRevisionsAsync(context, request, cancel);
+        await CheckImagesAsync(context, request, cancel);
         // Members that an operation has stopped cannot report maintenance mode.
         if (request.Guard.Maintenance != InMaintenance.Allowed && !offline)
             Refuse(context, request, await MaintenanceMode.LookAsync(context, request, services, cancel));

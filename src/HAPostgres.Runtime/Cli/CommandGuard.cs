@@ -21,6 +21,9 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
 
     public WhileUnfinished WhileUnfinished { get; init; }
 
+    /// <summary>Null if the command also works with the images of earlier releases.</summary>
+    public CurrentImage? Needs { get; init; }
+
     /// <summary>What the command repairs first. A command that resumes an operation always repairs the infrastructure.</summary>
     public RepairScope Repairs { get; init; }
 

@@ -49,7 +49,10 @@ internal static class BackupCommand
                 ),
             })
         {
-            Guard = new(false, InMaintenance.Allowed, false, "it only reads data, and pgBackRest prevents concurrent backups"),
+            Guard = new(false, InMaintenance.Allowed, false, "it only reads data, and pgBackRest prevents concurrent backups")
+            {
+                Needs = CurrentImage.OfRepositories,
+            },
             Arguments = [s_action],
             Options = [s_full, s_differential, s_incremental, s_confirm],
             Examples =

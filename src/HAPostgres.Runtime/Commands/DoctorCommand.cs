@@ -36,6 +36,7 @@ internal static class DoctorCommand
         )
         {
             Guard = CommandGuard.Reads with { Why = "it is read-only, except that it resumes paused poolers if the lock is free" },
+            LesserGuard = static parsed => parsed.GetValue(s_notify) ? CommandGuard.Reads with { Needs = CurrentImage.OfPrometheus } : null,
             Options = [s_updates, s_notify],
             ReportUnreachable = static (run, report, failure) =>
                 new DoctorOutput(report, run).Write([

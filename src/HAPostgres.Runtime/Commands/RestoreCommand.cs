@@ -98,7 +98,7 @@ internal static class RestoreCommand
         {
             Guard = s_guard,
             LesserGuard = static parsed =>
-                parsed.GetValue(s_verify) ? CommandGuard.Reads
+                parsed.GetValue(s_verify) ? CommandGuard.Reads with { Needs = CurrentImage.OfRepositories }
                 : parsed.GetValue(DatabaseRestoreCommand.Database) is not null
                     ? DatabaseRestoreCommand.Guard with
                     {

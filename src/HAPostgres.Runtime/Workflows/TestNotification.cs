@@ -3,8 +3,6 @@ using HAPostgres.Resolving;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Swarm;
-using Version = System.Version;
 
 namespace HAPostgres.Runtime.Workflows;
 
@@ -15,9 +13,6 @@ internal sealed class TestNotification(CommandContext context)
     internal const int HeartbeatPort = 9095;
 
     private const double Timeout = 90;
-
-    /// <summary>The first version whose image has the second Alertmanager.</summary>
-    private static readonly Version s_heartbeatSince = new(0, 4, 0, 0);
 
     private readonly List<(string Message, string Remedy)> _failures = [];
 
@@ -53,11 +48,6 @@ internal sealed class TestNotification(CommandContext context)
         string[] receivers = await SendAlertAsync(isCustom, cancel);
         if (!hasHeartbeat)
             context.Report.Warn("heartbeat", $"no URL is deployed. Set {NotificationUrl.Heartbeat.Variable} in .env, and run 'deploy'.");
-        else if (isCustom && PredatesSecondAlertmanager(services))
-        {
-            hasHeartbeat = false;
-            context.Report.Warn("heartbeat", $"the deployed version sends no heartbeat with your {SecretFile.Alertmanager}. Run 'deploy'.");
-        }
         else
             await SendHeartbeatAsync(isCustom ? HeartbeatPort : PrometheusTopology.AlertmanagerPort, cancel);
         return _failures.Count == 0
@@ -67,14 +57,6 @@ internal sealed class TestNotification(CommandContext context)
                 string.Join(' ', _failures.Select(static f => f.Remedy)) + " 'logs prometheus' shows a receiver's error."
             );
     }
-
-    /// <summary>A build without the Git history has a low version, so this program's version never counts as an earlier one.</summary>
-    private bool PredatesSecondAlertmanager(ServiceSpec[] services) =>
-        services.Single(s => s.Name == $"{Topology.Name}_{ServiceNames.Prometheus}").Labels is { } labels
-        && labels.TryGetValue(StackLabels.Version, out string? label)
-        && label != ProductVersion.Full
-        && Version.TryParse(label.Split('-', '+')[0], out Version? version)
-        && version < s_heartbeatSince;
 
     private async Task<string[]> SendAlertAsync(bool isCustom, CancellationToken cancel)
     {

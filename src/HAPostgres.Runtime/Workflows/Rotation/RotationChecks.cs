@@ -1,7 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
 
@@ -52,24 +51,6 @@ internal static class RotationChecks
                 $"Secrets cannot be rotated while the cluster differs from the manifest ({others[0].Name}"
                     + $"{(others.Count > 1 ? $" and {Plural.Of(others.Count - 1, "more change")}" : "")}). Nothing was changed.",
                 repairs ? UseDeployed : "Run 'deploy' first. 'plan' shows the pending changes."
-            );
-    }
-
-    /// <exception cref="DeployException">The poolers' image cannot log in as a second role.</exception>
-    public static async Task CheckPoolerImageAsync(CommandContext context, CancellationToken cancel)
-    {
-        string image = await RunningImage.OfAsync(context, ServiceKind.Pooler, cancel) ?? context.Topology.PgBouncer.Image;
-        SwarmJob job = new()
-        {
-            Purpose = "pooler-image",
-            Image = image,
-            Script = $"grep --count {RotationRound.LookupVariable} /usr/local/bin/entrypoint",
-        };
-        if (!(await context.Jobs.RunAsync(job, cancel)).Succeeded)
-            throw DeployException.PreconditionMissing(
-                $"{RotationRound.Lookup} cannot be rotated because the entrypoint of image {image} does not support "
-                    + $"{RotationRound.LookupVariable}. Nothing was changed.",
-                "Deploy the image of this release first, or specify other passwords to rotate."
             );
     }
 

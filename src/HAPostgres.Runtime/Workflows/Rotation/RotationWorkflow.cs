@@ -60,8 +60,6 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
         RotationChecks.CheckCluster(context, desired, before, repairs);
         if (!repairs)
             await GateWait.ForMembersAsync(context, Gate.Members, cancel);
-        if (rounds.Any(static r => r.ChangesLookup))
-            await RotationChecks.CheckPoolerImageAsync(context, cancel);
         RolloutState state = RolloutState.Of(Topology, desired, before with { KeepsObjects = true });
         IReadOnlyList<ServiceSpec> services = before.Specs;
         foreach ((int index, RotationRound round) in rounds.Index().Where(static r => r.Item.Restarts))
