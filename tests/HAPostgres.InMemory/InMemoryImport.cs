@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows.Import;
 
 namespace HAPostgres.InMemory;

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
 

@@ -24,7 +24,6 @@ public class HealthTests
         ["Examination"] = Reads,
         ["PublishedPorts"] = Reads,
         ["ClientChecks"] = Reads,
-        ["StatusCollector"] = Reads,
         ["StatusReport"] = Displays,
         ["StatusCommand"] = Displays,
         ["PageDrawing"] = Displays,

@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;

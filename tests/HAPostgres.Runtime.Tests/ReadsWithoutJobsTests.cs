@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Status;
 using Xunit;
 

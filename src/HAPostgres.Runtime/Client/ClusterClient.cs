@@ -108,7 +108,7 @@ public sealed class ClusterClient : IDisposable
     /// <summary>Reads the state of all parts. A part that cannot be read is named with its reason, and the others are there.</summary>
     /// <exception cref="DeployException">The swarm cannot be read.</exception>
     public Task<StatusReport> StatusAsync(CancellationToken cancel = default) =>
-        RunAsync(StatusCommand.Definition, token => new StatusCollector(Context).CollectAsync(token), cancel);
+        RunAsync(StatusCommand.Definition, token => StatusReport.ReadAsync(Context, token), cancel);
 
     /// <summary>Checks that the cluster works and runs with the manifest's settings.</summary>
     /// <returns>Every check, those that failed included.</returns>

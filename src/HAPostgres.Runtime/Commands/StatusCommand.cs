@@ -3,6 +3,7 @@ using System.Globalization;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Status;
 
 namespace HAPostgres.Runtime.Commands;
@@ -77,8 +78,11 @@ internal static class StatusCommand
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
         bool early = context.Report.Interactive && !context.Options.Json;
-        StatusCollector collector = new(context) { MembersRead = early ? first => ShowLeader(context.Report, first) : null };
-        StatusReport status = await collector.CollectAsync(cancel);
+        StateReader reader = new(context)
+        {
+            MembersRead = early ? first => ShowLeader(context.Report, StatusReport.Of(context.Topology, first)) : null,
+        };
+        StatusReport status = StatusReport.Of(context.Topology, await reader.ForStatusAsync(cancel));
         if (context.Options.Json)
             context.Report.Json(status.Json());
         else
@@ -93,7 +97,7 @@ internal static class StatusCommand
             {
                 while (true)
                 {
-                    StatusReport status = await new StatusCollector(context).CollectAsync(cancel);
+                    StatusReport status = await StatusReport.ReadAsync(context, cancel);
                     if (context.Report.Interactive)
                         context.Report.Console.Clear(home: true);
                     Show(context.Report, status, withMembers: true);

@@ -31,6 +31,12 @@ internal enum StateParts
     /// <summary>Extends <see cref="Upkeep"/>. It is meaningless inside the swarm.</summary>
     OpenPorts = 1 << 20,
     Tests = 1 << 21,
+
+    /// <summary>The pools, the connections, the resource usage and the drills. They are omitted if all services are stopped.</summary>
+    Measurements = 1 << 22,
+
+    /// <summary>Lets <see cref="Backups"/> use the facts that a repository has recorded, which may be a few minutes old.</summary>
+    RecordedFacts = 1 << 23,
     Work = 1 << 26,
     Ports = 1 << 27,
 

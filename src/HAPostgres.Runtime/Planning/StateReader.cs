@@ -20,15 +20,12 @@ internal sealed partial class StateReader(CommandContext context)
     /// <summary>Makes the pending reads of <see cref="Start"/> fail.</summary>
     public CancellationToken Deadline { get; init; }
 
-    /// <summary>Whether the repositories' facts may be a few minutes old.</summary>
-    public bool UsesRecordedFacts { get; init; }
-
     /// <summary>Called as soon as the members have been read.</summary>
-    public Action<Observation<ClusterView>>? MembersRead { get; init; }
+    public Action<ClusterState>? MembersRead { get; init; }
 
     /// <param name="patience">How long a failed read is repeated, for a member that has just started.</param>
     public async Task<ClusterState> WithClusterAsync(ClusterState swarm, StateParts parts, TimeSpan patience, CancellationToken cancel) =>
-        (await Task.WhenAll(Start(swarm, parts, patience, cancel))).Aggregate(swarm, static (state, update) => update(state));
+        Apply(swarm, await Task.WhenAll(Start(swarm, parts, patience, cancel)));
 
     /// <summary>Starts to read all parts at once. The database's facts and the tests need a state that has the members.</summary>
     public List<Task<StateUpdate>> Start(ClusterState state, StateParts parts, TimeSpan patience, CancellationToken cancel)
@@ -51,8 +48,9 @@ internal sealed partial class StateReader(CommandContext context)
         Read(StateParts.Database, c => DatabaseFacts.ReadAsync(context, state.Members.Known, c), static (s, o) => s with { Database = o });
         Read(StateParts.Activity, c => MemberActivity.ReadAsync(context, state, c), static (s, o) => s with { Activity = o });
         Read(StateParts.Poolers, c => Poolers.LookAsync(context, c), static (s, o) => s with { Poolers = o });
+        bool recorded = parts.HasFlag(StateParts.RecordedFacts);
         if (context.Topology.Backup is not null)
-            Read(StateParts.Backups, c => BackupProbe.ReadAsync(context, c, UsesRecordedFacts), static (s, o) => s with { Backups = o });
+            Read(StateParts.Backups, c => BackupProbe.ReadAsync(context, c, recorded), static (s, o) => s with { Backups = o });
         Read(StateParts.Objects, c => DeclaredObjects.ReadAsync(context, c), static (s, o) => s with { Objects = o });
         Read(StateParts.Certificates, c => CertificateProbe.ReadAsync(context, c), static (s, o) => s with { Certificates = o });
         Read(StateParts.Access, c => ServerAccess.ReadAsync(context, deployed, roles, c), static (s, o) => s with { Access = o });
@@ -71,12 +69,20 @@ internal sealed partial class StateReader(CommandContext context)
         );
         bool isStandby = state.Members.Known is { IsStandby: true };
         Add(StateParts.Tests, () => new ClientChecks(context, cancel).RunAsync(isStandby), static (s, o) => s with { Tests = o });
+        if (!state.Services.All(StoppedService.Is))
+        {
+            const StateParts Measured = StateParts.Measurements;
+            Read(Measured, c => PoolProbe.RunAsync(context, state, c), static (s, o) => s with { Pools = o });
+            Read(Measured, c => ConnectionProbe.RunAsync(context, state.Nodes, c), static (s, o) => s with { Connections = o });
+            Read(Measured, c => ResourceProbe.RunAsync(context, state, c), static (s, o) => s with { Usage = o });
+            Read(Measured, new DrillHistory(context).ReadAsync, static (s, o) => s with { Drills = o });
+        }
         return reads;
 
         async Task<Observation<ClusterView>> MembersAsync()
         {
             Observation<ClusterView> view = await LookAsync(c => context.Observer.LookAsync(c));
-            MembersRead?.Invoke(view);
+            MembersRead?.Invoke(state with { Members = view });
             return view;
         }
 
@@ -119,6 +125,9 @@ internal sealed partial class StateReader(CommandContext context)
             return await Observation.PatientlyAsync(context.Clock, patience, OnceAsync, cancel, enough);
         }
     }
+
+    private static ClusterState Apply(ClusterState basis, StateUpdate[] updates) =>
+        updates.Aggregate(basis, static (state, update) => update(state));
 
     private static async Task<StateUpdate> StoreAsync<T>(Task<T> read, Func<ClusterState, T, ClusterState> store)
     {

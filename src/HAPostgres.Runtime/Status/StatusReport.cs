@@ -4,7 +4,6 @@ using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Workflows.Import;
 
 namespace HAPostgres.Runtime.Status;
 
@@ -97,7 +96,9 @@ public sealed record StatusReport
     /// <summary>What could not be found out, and why.</summary>
     public required IReadOnlyList<string> Gaps { get; init; }
 
-    /// <summary>What a state shows; pools, connections and use are measured besides.</summary>
+    internal static async Task<StatusReport> ReadAsync(CommandContext context, CancellationToken cancel) =>
+        Of(context.Topology, await new StateReader(context).ForStatusAsync(cancel));
+
     internal static StatusReport Of(ClusterTopology topology, ClusterState state)
     {
         Dictionary<string, string> hosts = state.Nodes.ToDictionary(static n => n.Id, static n => n.Hostname);
@@ -121,6 +122,8 @@ public sealed record StatusReport
         {
             Cluster = topology.Name,
             Stopped = state.IsStopped,
+            Unfinished = state.Unfinished.Select<IReadOnlyList<OperationStatus>>(static all => [.. all.Select(OperationStatus.Of)]),
+            Import = state.Import.Known,
             Nodes = [.. state.Nodes.Select(n => Node(topology, n))],
             Tasks =
             [
@@ -140,10 +143,10 @@ public sealed record StatusReport
             Crashes = new CrashRules(topology, cluster).Crashes().ToDictionary(static f => f.Where, static f => $"{f.What}. {f.Remedy}"),
             Standby = standby,
             Certificates = certificates,
-            Pools = Observation.Seen<IReadOnlyList<PoolStatus>>([]),
-            Connections = Observation.Seen<IReadOnlyList<ConnectionStatus>>([]),
-            Use = Observation.Seen<IReadOnlyList<ContainerUse>>([]),
-            Drills = Observation.Seen<IReadOnlyList<DrillStatus>>([]),
+            Pools = Rows(state.Pools, static m => m.Rows),
+            Connections = Rows(state.Connections, static all => all),
+            Use = Rows(state.Usage, static m => m.Rows),
+            Drills = Rows(state.Drills, runs => DrillStatus.Of(topology, runs)),
             Backups = backups,
             Failures =
             [
@@ -166,6 +169,13 @@ public sealed record StatusReport
                 .. standby.Unseen("the primary cluster's timeline history"),
                 .. backups.Unseen("backups"),
                 .. certificates.Unseen("certificates"),
+                .. state.Pools.Failed("pools"),
+                .. state.Connections.Failed("connections"),
+                .. state.Usage.Failed("resource usage"),
+                .. state.Drills.Failed("drills"),
+                .. state.Unmeasured,
+                .. state.Import.Failed(ImportProgress.Subject),
+                .. state.Unfinished.Failed(UnfinishedOperation.Subject),
             ],
         };
     }
@@ -249,24 +259,6 @@ public sealed record CertificateStatus(string File, DateTimeOffset Ends, string?
         DateTimeOffset now
     ) => [.. all.Select(c => new CertificateStatus(c.File, c.Ends, c.Due(topology, now))).Distinct().OrderBy(static c => c.Ends)];
 }
-
-/// <summary>A row of PgBouncer's SHOW POOLS, on one host.</summary>
-public sealed record PoolStatus(
-    string Host,
-    string Database,
-    string User,
-    string Active,
-    string Waiting,
-    string ServersActive,
-    string ServersIdle,
-    string MaxWait,
-    string Mode
-);
-
-public sealed record ConnectionStatus(string Endpoint, bool Works, double? Milliseconds, string Detail);
-
-/// <param name="CpuPercent">Of one processor, usually between the last two health checks.</param>
-public sealed record ContainerUse(string Node, string Service, double? CpuPercent, string Memory, string MemoryLimit);
 
 public sealed record FailureRow(string Service, string Node, DateTime? When, string Error);
 

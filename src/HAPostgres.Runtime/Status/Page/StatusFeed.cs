@@ -169,19 +169,21 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         while (true)
         {
             DateTimeOffset began = context.Clock.GetUtcNow();
-            StatusCollector collector = new(context);
             Observation<ClusterState> examined = await Observation.OfAsync(
                 () => new Examination(context, Examination.ForPage | (inSwarm ? 0 : StateParts.OpenPorts)).RunAsync(cancel),
                 cancel
             );
-            Observation<StatusReport> measured = examined.IsSeen(out ClusterState? result, out string? reason)
-                ? await Observation.OfAsync(() => collector.CollectAsync(result, () => Task.FromResult(result), cancel), cancel)
-                : Observation.NotSeen<StatusReport>(reason);
+            Observation<ClusterState> measured = examined.IsSeen(out ClusterState? result, out _)
+                ? await Observation.OfAsync(
+                    () => new StateReader(context).WithClusterAsync(result, StateParts.Measurements, TimeSpan.Zero, cancel),
+                    cancel
+                )
+                : examined;
             Publish(
                 (last, at) =>
                 {
                     _examined = examined;
-                    return Measured(last, measured, collector.Unseen, result, at);
+                    return Measured(last, measured, at);
                 }
             );
             await Task.Delay(s_pauseOfExamination, context.Clock, cancel);
@@ -190,14 +192,9 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         }
     }
 
-    private PageState Measured(
-        PageState last,
-        Observation<StatusReport> look,
-        IReadOnlyList<string> gaps,
-        ClusterState? state,
-        DateTimeOffset at
-    )
+    private PageState Measured(PageState last, Observation<ClusterState> state, DateTimeOffset at)
     {
+        Observation<StatusReport> look = state.Select(s => StatusReport.Of(Topology, s));
         return last with
         {
             Etcd = last.Etcd.Next(Part(static r => r.Etcd), at),
@@ -206,9 +203,9 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             Connections = last.Connections.Next(Part(static r => r.Connections), at),
             Use = last.Use.Next(Part(static r => r.Use), at),
             Backups = last.Backups.Next(Part(static r => r.Backups), at),
-            Gaps = last.Gaps.Next(Part(_ => Observation.Seen(gaps)), at),
+            Gaps = last.Gaps.Next(state.Select(static s => s.Unmeasured), at),
             Objectives = last.Objectives.Next(
-                Part(r => Observation.Seen<IReadOnlyList<ObjectiveStatus>>([.. ObjectiveStatus.Of(Topology, r, state!.Database)])),
+                Part(r => Observation.Seen<IReadOnlyList<ObjectiveStatus>>([.. ObjectiveStatus.Of(Topology, r, state.Known!.Database)])),
                 at
             ),
             Certificates = last.Certificates.Next(Part(static r => r.Certificates), at),

@@ -23,7 +23,7 @@ internal sealed class DatabaseImport(CommandContext context)
                 ],
                 Unseen = state.Progress is null ? [.. plan.Unseen, ImportProgress.Subject] : plan.Unseen,
             };
-            Change change = new(Subject.Service, ImportService.NameOf(context.Topology), "", null, state.Record.Source, Effect.Nothing);
+            Change change = new(Subject.Service, ImportProgress.ServiceOf(context.Topology), "", null, state.Record.Source, Effect.Nothing);
             Change[] changes = state.NeedsService || ImportCopy.Copies(state) ? [change] : [];
             return ImportCopy.IsNeeded(state) ? With(new(changes, [], [], []), state) : (plan, steps);
         }

@@ -51,7 +51,7 @@ internal sealed class ImportChecks(CommandContext context)
 
     private async Task<Findings> ExamineAsync(CancellationToken cancel)
     {
-        string name = ImportService.NameOf(Topology);
+        string name = ImportProgress.ServiceOf(Topology);
         if ((await context.Swarm.AllServicesAsync(cancel)).Any(s => s.Spec?.Name == name))
             throw DeployException.Failed($"The import needs the service name {name}, which is in use.", "Remove that service first.");
         // Without a leader, the deployment comes first. The import service checks the cluster again before it copies.

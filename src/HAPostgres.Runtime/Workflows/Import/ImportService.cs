@@ -7,6 +7,7 @@ using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
@@ -40,11 +41,9 @@ internal sealed class ImportService(CommandContext context)
             TmpfsOptions = new() { SizeBytes = MemoryLimit / 2 },
         };
 
-    private string Name => NameOf(Topology);
+    private string Name => ImportProgress.ServiceOf(Topology);
 
     private string Backend => $"{Topology.Name}_{Topology.Networks.Backend}";
-
-    public static string NameOf(ClusterTopology topology) => $"{topology.Name}-{ServiceNames.Import}";
 
     /// <param name="deployed">Whether the cluster is running, so that it can be examined too.</param>
     public async Task<AgentResult<ImportChecks.Findings>> ExamineAsync(bool deployed, CancellationToken cancel)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Workflows.Import;
 

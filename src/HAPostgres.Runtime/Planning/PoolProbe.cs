@@ -1,8 +1,8 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Status;
 
-namespace HAPostgres.Runtime.Status;
+namespace HAPostgres.Runtime.Planning;
 
 /// <summary>
 /// SHOW POOLS of every pooler. PgBouncer's console speaks only the simple protocol, which .NET's driver does not: psql asks, from
@@ -10,27 +10,18 @@ namespace HAPostgres.Runtime.Status;
 /// </summary>
 internal static class PoolProbe
 {
-    /// <param name="unseen">Takes what could not be read of a pooler, and why.</param>
-    public static async Task<IReadOnlyList<PoolStatus>> RunAsync(
-        CommandContext context,
-        ClusterState state,
-        Action<string> unseen,
-        CancellationToken cancel
-    )
+    public static async Task<Measurement<PoolStatus>> RunAsync(CommandContext context, ClusterState state, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
         IReadOnlyDictionary<string, string> hosts = state.HostsByAddress(topology, ServiceNames.PgBouncer);
         InternalJob job = new(context) { Networks = [topology.Networks.Application], Secrets = ["ca.crt", "monitor_password"] };
         Readings<Pool[]> read = (await job.RunAsync(new Request(), cancel, r => !Unseen(r, hosts).Any())).Value;
-        foreach (string pooler in Unseen(read, hosts))
-            unseen(pooler);
-        return
-        [
-            .. from pooler in read.Values
+        var rows =
+            from pooler in read.Values
             let host = hosts.GetValueOrDefault(pooler.Key, pooler.Key)
             from p in pooler.Value
-            select new PoolStatus(host, p.Database, p.User, p.ClActive, p.ClWaiting, p.SvActive, p.SvIdle, p.Maxwait, p.PoolMode),
-        ];
+            select new PoolStatus(host, p.Database, p.User, p.ClActive, p.ClWaiting, p.SvActive, p.SvIdle, p.Maxwait, p.PoolMode);
+        return new([.. rows], [.. Unseen(read, hosts)]);
     }
 
     /// <returns>Why poolers that are there did not answer, those among them that have no name in the network yet.</returns>

@@ -1,9 +1,8 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Workflows.Members;
 using static System.FormattableString;
 
-namespace HAPostgres.Runtime.Workflows.Import;
+namespace HAPostgres.Runtime.Planning;
 
 /// <summary>The import service's response to every request. A null measurement is unknown.</summary>
 internal sealed record ImportProgress
@@ -55,6 +54,9 @@ internal sealed record ImportProgress
 
     internal bool IsPromoted => Phase is "promoted" or "finished";
 
+    /// <summary>The name of the import service in the swarm.</summary>
+    public static string ServiceOf(ClusterTopology topology) => $"{topology.Name}-{ServiceNames.Import}";
+
     public static Task<Observation<ImportProgress>> LookAsync(CommandContext context, CancellationToken cancel) =>
         Observation.OfAsync(() => RequestAsync(context, "status", cancel), cancel);
 
@@ -65,13 +67,13 @@ internal sealed record ImportProgress
         InternalJob job = new(context)
         {
             Networks = [$"{topology.Name}_{topology.Networks.Backend}"],
-            Settings = new() { Limit = reads ? TimeSpan.FromMinutes(1) : MemberData.Limit },
+            Settings = new() { Limit = reads ? TimeSpan.FromMinutes(1) : TimeSpan.FromDays(1) },
         };
         var result = await job.RunAsync(new Request(request), cancel, acceptLocal: reads ? static _ => true : null);
         if (!result.Succeeded && result.Code != "rejected")
             throw DeployException.Failed(
                 $"The import service did not respond: {result.Error}.",
-                $"Run the command again. If the error persists, see 'docker service logs {ImportService.NameOf(topology)}'."
+                $"Run the command again. If the error persists, see 'docker service logs {ServiceOf(topology)}'."
             );
         return result.Need(
             "The import cannot continue",

@@ -2,43 +2,35 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Runtime.Status;
+namespace HAPostgres.Runtime.Planning;
 
 /// <summary>
 /// The resource usage of the stack's containers, as their health checks have recorded it. If a host lacks a record, a job asks its engine.
 /// </summary>
 internal static class ResourceProbe
 {
-    /// <param name="unseen">Takes what could not be read of a host, and why.</param>
-    public static async Task<IReadOnlyList<ContainerUse>> RunAsync(
-        CommandContext context,
-        ClusterState state,
-        Action<string> unseen,
-        CancellationToken cancel
-    )
+    public static async Task<Measurement<ContainerUse>> RunAsync(CommandContext context, ClusterState state, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
         var records = await context.Local.TryAsync(new ReadRecords(), cancel) is { Succeeded: true } local ? local.Value.Values : [];
         var hosts = await Task.WhenAll(
             NodeLabels
                 .ActiveHosts(topology, state.Nodes)
-                .Select(async n => Recorded(topology, state, n, records) ?? await MeasureAsync(context, n, unseen, cancel))
+                .Select(async n => Recorded(topology, state, n, records) ?? await MeasureAsync(context, n, cancel))
         );
-        return
-        [
-            .. hosts
-                .SelectMany(static h => h)
-                .OrderBy(static u => u.Node, StringComparer.Ordinal)
-                .ThenBy(static u => u.Service, StringComparer.Ordinal),
-        ];
+        var rows = hosts
+            .SelectMany(static h => h.Rows)
+            .OrderBy(static u => u.Node, StringComparer.Ordinal)
+            .ThenBy(static u => u.Service, StringComparer.Ordinal);
+        return new([.. rows], [.. hosts.SelectMany(static h => h.Unseen)]);
     }
 
     /// <param name="records">The records of each member's host, by member.</param>
     /// <returns>Null unless every container on the host has a record.</returns>
-    private static List<ContainerUse>? Recorded(
+    private static Measurement<ContainerUse>? Recorded(
         ClusterTopology topology,
         ClusterState state,
         SwarmNode host,
@@ -58,15 +50,10 @@ internal static class ResourceProbe
             join container in containers on record.Service equals container.Service
             select new ContainerUse(host.Hostname, record.Service, record.CpuPercent, Size(record.Memory), Size(container.Limit)),
         ];
-        return rows.Count > 0 && rows.Count == containers.Length ? rows : null;
+        return rows.Count > 0 && rows.Count == containers.Length ? new(rows, []) : null;
     }
 
-    private static async Task<List<ContainerUse>> MeasureAsync(
-        CommandContext context,
-        SwarmNode host,
-        Action<string> unseen,
-        CancellationToken cancel
-    )
+    private static async Task<Measurement<ContainerUse>> MeasureAsync(CommandContext context, SwarmNode host, CancellationToken cancel)
     {
         SwarmJob job = HostJob.On(host) with { Limit = TimeSpan.FromMinutes(1) };
         var look = await Observation.OfAsync(
@@ -74,19 +61,14 @@ internal static class ResourceProbe
             cancel
         );
         if (!look.IsSeen(out Readings<Usage>? read, out string? reason))
-        {
-            unseen($"the containers on {host.Hostname}: {reason}");
-            return [];
-        }
-        foreach ((string name, string error) in read.Errors)
-            unseen($"the containers on {host.Hostname}: Docker returned no statistics for {name} ({error})");
+            return new([], [$"the containers on {host.Hostname}: {reason}"]);
         // A container's name is "stack_service.slot.task".
-        return
-        [
-            .. from use in read.Values
+        var rows =
+            from use in read.Values
             let service = ServiceKinds.KeyOf(context.Topology, use.Key.Split('.')[0])
-            select new ContainerUse(host.Hostname, service, use.Value.CpuPercent, Size(use.Value.Memory), Size(use.Value.MemoryLimit)),
-        ];
+            select new ContainerUse(host.Hostname, service, use.Value.CpuPercent, Size(use.Value.Memory), Size(use.Value.MemoryLimit));
+        var unseen = read.Errors.Select(e => $"the containers on {host.Hostname}: Docker returned no statistics for {e.Key} ({e.Value})");
+        return new([.. rows], [.. unseen]);
     }
 
     private static string Size(double? bytes) => bytes is { } b ? $"{b / (1 << 20):0} MB" : "";
