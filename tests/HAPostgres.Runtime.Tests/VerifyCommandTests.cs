@@ -1,8 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Postgres;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -79,6 +81,17 @@ public class VerifyCommandTests
                 new Check("parameters of patroni-d", false, "not read, because the member is stopped or not deployed"),
                 Of(await cluster.RunAsync(VerifyCommand.Definition))
             );
+        });
+
+    [Fact]
+    public void A_running_member_without_a_result_is_not_reported_as_stopped() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            Func<JobRequest, JobAnswer> others = cluster.Swarm.RunJob;
+            cluster.Swarm.RunJob = job =>
+                job.Request is ServerSettings.Request ? JobAnswer.Of(new Readings<Dictionary<string, ServerSetting>>([], [])) : others(job);
+            Assert.Contains(new Check("parameters of patroni-c", false, "no response"), Of(await cluster.RunAsync(VerifyCommand.Definition)));
         });
 
     [Fact]

@@ -94,7 +94,13 @@ internal sealed partial class StateReader(CommandContext context)
         {
             ServerSettings settings = await ServerSettings.ReadAsync(context, c);
             var expected = state.Active(deployed).Select(static m => m.Name);
-            return Observation.Seen(settings with { Unseen = settings.Unseen.IntersectBy(expected, static s => s.Key).ToDictionary() });
+            return Observation.Seen(
+                settings with
+                {
+                    Unseen = settings.Unseen.IntersectBy(expected, static s => s.Key).ToDictionary(),
+                    Inactive = [.. context.Topology.Patroni.Members.Select(static m => m.Name).Except(expected)],
+                }
+            );
         }
 
         Task<HostFacts> HostAsync(string host, SwarmNode node, CancellationToken c) =>

@@ -18,6 +18,9 @@ internal sealed record ServerSettings(
     IReadOnlyDictionary<string, string> Unseen
 )
 {
+    /// <summary>The members that are stopped or not deployed. They are not listed in <see cref="Unseen"/>.</summary>
+    public IReadOnlyList<string> Inactive { get; init; } = [];
+
     /// <exception cref="DeployException">Nobody could be asked.</exception>
     public static async Task<ServerSettings> ReadAsync(CommandContext context, CancellationToken cancel)
     {
