@@ -113,5 +113,6 @@ public class BackupCommandTests
                 await cluster.RefusesAsync(ExitCode.Failed, "still in progress after a day", BackupCommand.Definition);
 
             Assert.Equal(finishes ? ["backup c"] : [], cluster.Repository.Done);
+            Assert.InRange(attempts, 4, 400);
         });
 }

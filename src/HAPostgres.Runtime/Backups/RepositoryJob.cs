@@ -11,7 +11,8 @@ internal sealed class RepositoryJob(CommandContext context, BackupRepository rep
     /// <summary>The error code if another backup or verification is in progress.</summary>
     public const string Locked = "locked";
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(15);
+    private const double MinPauseSeconds = 15;
+    private const double MaxPauseSeconds = 300;
 
     /// <summary>Repeats the job while it is <see cref="Locked"/>, which means that its work has not started.</summary>
     /// <param name="waiting">The message that explains the wait.</param>
@@ -29,7 +30,9 @@ internal sealed class RepositoryJob(CommandContext context, BackupRepository rep
             context.Report.Line("waiting", waiting);
         while (result.Code == Locked && context.Clock.GetElapsedTime(start) < limit)
         {
-            await Task.Delay(s_pause, context.Clock, cancel);
+            // Each attempt creates a Swarm service, so the pause grows to a tenth of the time that has passed.
+            double pause = Math.Clamp(context.Clock.GetElapsedTime(start).TotalSeconds / 10, MinPauseSeconds, MaxPauseSeconds);
+            await Task.Delay(TimeSpan.FromSeconds(pause), context.Clock, cancel);
             result = await RunAsync(request, limit, cancel);
         }
         return result;
