@@ -149,6 +149,18 @@ public class ActivityFindingsTests
     }
 
     [Fact]
+    public void The_slot_of_a_deployed_member_is_not_to_be_dropped_after_the_manifest_has_lost_the_member()
+    {
+        PatroniMember leaving = s_topology.Patroni.Members[^1];
+        ClusterTopology edited = s_topology with { Patroni = s_topology.Patroni with { Members = [.. s_topology.Patroni.Members.SkipLast(1)] } };
+        MemberActivity leader = new() { Slots = [new(leaving.SlotName, false, 1 << 20)] };
+
+        var findings = Findings.Of(edited, With(leader) with { DeployedTopologies = [s_topology] });
+
+        Assert.Contains("Bring back", findings.Single(static f => f.Id == "slot-inactive").Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_lost_slot_is_a_problem_and_is_not_also_reported_as_inactive()
     {
         MemberActivity replica = new() { Slots = [new("changes", false, 5000L << 20)] };

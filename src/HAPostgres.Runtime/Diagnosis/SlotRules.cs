@@ -26,7 +26,9 @@ internal sealed class SlotRules(ClusterTopology manifest, ClusterState state) : 
         slot.Synced
         || slot.Name.StartsWith(PatroniMember.DefaultSlotPrefix, StringComparison.Ordinal)
         || Deployed.Patroni.Members.Any(m => m.SlotName == slot.Name)
-        || Deployed.Patroni.Slots.Concat(Manifest.Patroni.Slots).Any(s => s.Name == slot.Name);
+        || IsDeclared(slot);
+
+    private bool IsDeclared(SlotState slot) => Deployed.Patroni.Slots.Concat(Manifest.Patroni.Slots).Any(s => s.Name == slot.Name);
 
     /// <summary>A copy advances at intervals. A lag within max_wal_size is harmless, because that much WAL is kept anyway.</summary>
     private bool LagsBehindLeader(SlotState copy) =>
@@ -41,15 +43,15 @@ internal sealed class SlotRules(ClusterTopology manifest, ClusterState state) : 
         Finding finding = Finding.Warning("slot-inactive", $"slot {slot.Name}", what);
         if (!IsLeader(member) && IsCopy(slot))
             return finding.Advise($"This copy of the leader's slot does not advance. Run 'logs {member}' to find the cause.");
-        if (Manifest.Patroni.Members.FirstOrDefault(m => m.SlotName == slot.Name) is { } owner)
+        if (Deployed.Patroni.Members.FirstOrDefault(m => m.SlotName == slot.Name) is { } owner)
         {
-            bool isFenced = MemberServices.Of(Manifest, State.Services).Any(m => m.Name == owner.Name && m.IsFenced);
+            bool isFenced = MemberServices.Of(Deployed, State.Services).Any(m => m.Name == owner.Name && m.IsFenced);
             return (finding with { Subject = owner.Name })
                 .As(FindingRole.Symptom)
                 .Advise(isFenced ? MemberRules.Fenced : "Bring back the slot's member.");
         }
         // PostgreSQL allows only letters, digits and underscores in the name.
-        return Manifest.Patroni.Slots.Any(s => s.Name == slot.Name)
+        return IsDeclared(slot)
             ? finding.Advise("If the slot is no longer needed, remove it from patroni.slots and deploy.")
             : RunOn(member, finding, "If the slot is no longer needed", $"SELECT pg_drop_replication_slot($${slot.Name}$$)");
     }
