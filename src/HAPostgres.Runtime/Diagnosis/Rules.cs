@@ -53,7 +53,7 @@ internal abstract class Rules(ClusterTopology manifest, ClusterState state)
     /// <summary>While this host is out of service, 'deploy' executes only the steps of findings.</summary>
     private string? DrainedHost() =>
         Unfinished.FirstOrDefault(static o => o.Kind == OperationKind.Drain)?.Data.GetString() is { } host
-        && NodeLabels.HostsOf(manifest, state.Nodes).GetValueOrDefault(host) is { Availability: not "active" }
+        && NodeLabels.IsOutOfService(manifest, host, state.Nodes)
             ? host
             : null;
 }

@@ -32,6 +32,10 @@ internal static class NodeLabels
         return labels;
     }
 
+    /// <summary>Whether the host has a node, and that node accepts no tasks.</summary>
+    public static bool IsOutOfService(ClusterTopology topology, string host, IReadOnlyList<SwarmNode> nodes) =>
+        HostsOf(topology, nodes).GetValueOrDefault(host) is { Availability: not "active" };
+
     /// <summary>The labels that exactly one node carries: where data is.</summary>
     public static IEnumerable<(string Label, string Host)> Pinned(ClusterTopology topology) =>
         topology

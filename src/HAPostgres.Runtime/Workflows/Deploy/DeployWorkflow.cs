@@ -34,8 +34,7 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     /// <returns>The drain that prevents a deployment; null if there is none.</returns>
     public static async Task<UnfinishedOperation?> BlockingDrainAsync(CommandContext context, CancellationToken cancel) =>
         await UnfinishedOperation.FindAsync(context, OperationKind.Drain, cancel) is { } drain
-        && NodeLabels.HostsOf(context.Topology, await context.Swarm.NodesAsync(cancel)).GetValueOrDefault(drain.Data.GetString()!)
-            is { Availability: not "active" }
+        && NodeLabels.IsOutOfService(context.Topology, drain.Data.GetString()!, await context.Swarm.NodesAsync(cancel))
             ? drain
             : null;
 

@@ -6,13 +6,14 @@ using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Drain;
 
+/// <summary>A host that has passed <see cref="DrainChecks"/>.</summary>
+/// <param name="Leads">Whether the host runs the leader.</param>
+internal sealed record SpareHost(ClusterTopology Deployed, SwarmNode Node, bool Leads, ClusterView View);
+
 /// <summary>Checks that the cluster can spare a host. The host itself may be in any state.</summary>
 internal sealed class DrainChecks(CommandContext context, string host)
 {
     private const string Manual = "To accept the risk, see \"Without a spare host\" in docs/hosts.md.";
-
-    /// <summary>The deployed topology, after <see cref="RunAsync"/> has read it.</summary>
-    public ClusterTopology Topology { get; private set; } = context.Topology;
 
     public static SwarmNode NodeOf(CommandContext context, ClusterTopology deployed, string host, IReadOnlyList<SwarmNode> nodes)
     {
@@ -27,28 +28,27 @@ internal sealed class DrainChecks(CommandContext context, string host)
             ?? throw DeployException.PreconditionMissing($"No node is labeled as the host {host}.", $"Add --map {host}=NODE.");
     }
 
-    /// <summary>Whether the host runs this Patroni or etcd member.</summary>
-    public bool Runs(string member) =>
-        Topology.Patroni.Members.Any(m => m.Name == member && m.Host == host)
-        || Topology.Etcd.Members.Any(m => m.Name == member && m.Host == host);
-
     /// <exception cref="DeployException">The host is needed, or that is unknown.</exception>
-    public async Task<(SwarmNode Node, ClusterView View)> RunAsync(CancellationToken cancel)
+    public async Task<SpareHost> RunAsync(CancellationToken cancel)
     {
         ClusterState state = await new StateReader(context).StackAsync(cancel);
-        Topology = state.Running(context.Topology);
-        SwarmNode node = NodeOf(context, Topology, host, state.Nodes);
-        CheckSwarm(node, state);
-        CheckTopology();
+        ClusterTopology deployed = state.Running(context.Topology);
+        SwarmNode node = NodeOf(context, deployed, host, state.Nodes);
+        CheckSwarm(deployed, node, state);
+        CheckTopology(deployed);
 
         // Patroni lists a killed member until its key expires, so the members' tasks are checked too.
-        var services = MemberServices.Of(Topology, state.Services).Where(m => m.Host != host).Select(static m => m.Service.Spec!.Name!);
+        var services = MemberServices.Of(deployed, state.Services).Where(m => m.Host != host).Select(static m => m.Service.Spec!.Name!);
         Gate gate = Gate.Services(services).And(Gate.EtcdExcept(Runs)).And(Gate.MembersExcept(Runs));
         GateResult result = await new GateWait(context, gate).SettleAsync(cancel);
-        return result.Reason is null ? (node, result.View) : throw Refusal(result.Reason, "Run 'doctor' to find the cause.");
+        return result.Reason is null ? new(deployed, node, Runs(result.View.Leader!.Name), result.View) : throw Refusal(result.Reason, "Run 'doctor' to find the cause.");
+
+        bool Runs(string member) =>
+            deployed.Patroni.Members.Any(m => m.Name == member && m.Host == host)
+            || deployed.Etcd.Members.Any(m => m.Name == member && m.Host == host);
     }
 
-    public async Task WarnAsync(SwarmNode node, CancellationToken cancel)
+    public async Task WarnAsync(ClusterTopology deployed, SwarmNode node, CancellationToken cancel)
     {
         var tasks = (await context.Swarm.AllTasksAsync(cancel)).Where(t =>
             t.NodeID == node.Id && ServiceScale.MayRun(t, new HashSet<string>())
@@ -59,7 +59,7 @@ internal sealed class DrainChecks(CommandContext context, string host)
             where tasks.Any(t => t.ServiceID == service.ID)
             where
                 service.Spec!.Labels?.Any(l =>
-                    l.Value == Topology.Name && l.Key is StackLabels.Namespace or StackLabels.SwarmJob or StackLabels.Cluster
+                    l.Value == deployed.Name && l.Key is StackLabels.Namespace or StackLabels.SwarmJob or StackLabels.Cluster
                 ) != true
             select service.Spec!.Name!,
         ];
@@ -67,23 +67,23 @@ internal sealed class DrainChecks(CommandContext context, string host)
             context.Report.Warn(host, "Swarm cannot reach its node, so it is unknown whether its tasks stop");
         if (others.Length > 0)
             context.Report.Warn(host, $"Swarm will also stop or move the tasks of these other services: {string.Join(", ", others)}");
-        if (Topology.Backup?.Repositories.Any(r => r.Host == host) == true)
+        if (deployed.Backup?.Repositories.Any(r => r.Host == host) == true)
             context.Report.Warn(
                 host,
                 "its backup repository stops, which ends a running backup. The members queue WAL up to backup.archiveQueue"
             );
-        if (Topology.Monitoring?.Prometheus?.Host == host)
+        if (deployed.Monitoring?.Prometheus?.Host == host)
             context.Report.Warn(host, "Prometheus stops, so no alerts or heartbeats are sent");
-        if (Topology.HAProxy.Hosts.SequenceEqual([host]) || Topology.PgBouncer.Hosts.SequenceEqual([host]))
+        if (deployed.HAProxy.Hosts.SequenceEqual([host]) || deployed.PgBouncer.Hosts.SequenceEqual([host]))
             context.Report.Warn(host, "it runs the only proxy or pooler, whose clients cannot connect until the host returns");
     }
 
-    private void CheckSwarm(SwarmNode node, ClusterState state)
+    private void CheckSwarm(ClusterTopology deployed, SwarmNode node, ClusterState state)
     {
         IReadOnlyList<SwarmNode> nodes = state.Nodes;
-        foreach ((string name, SwarmNode other) in NodeLabels.HostsOf(Topology, [.. nodes.OrderByDescending(static n => n.Ready)]))
+        foreach ((string name, SwarmNode other) in NodeLabels.HostsOf(deployed, [.. nodes.OrderByDescending(static n => n.Ready)]))
         {
-            if (name != host && Gate.Nodes([other.Id]).Obstacle(Topology, state) is { } finding)
+            if (name != host && Gate.Nodes([other.Id]).Obstacle(deployed, state) is { } finding)
                 throw Refusal(
                     finding.Quote,
                     other.Availability == "active"
@@ -100,19 +100,19 @@ internal sealed class DrainChecks(CommandContext context, string host)
             );
     }
 
-    private void CheckTopology()
+    private void CheckTopology(ClusterTopology deployed)
     {
-        if (Topology.Etcd.Members.Count(m => m.Host != host) < Topology.Etcd.Quorum)
+        if (deployed.Etcd.Members.Count(m => m.Host != host) < deployed.Etcd.Quorum)
             throw Refusal("etcd would lose its quorum", $"Use three etcd members. {Manual}");
-        PatroniMember[] remaining = [.. Topology.Patroni.Members.Where(m => m.Host != host)];
+        PatroniMember[] remaining = [.. deployed.Patroni.Members.Where(m => m.Host != host)];
         if (!remaining.Any(static m => m.MayLead))
             throw Refusal("no other member may be the leader", $"Add a replica. {Manual}");
         // One of the remaining members is the leader.
         if (
-            remaining.Length < Topology.Patroni.Members.Count
+            remaining.Length < deployed.Patroni.Members.Count
             && remaining
                 .Where(static m => m.MayLead)
-                .Any(l => remaining.Count(m => m != l && m.MayBeSynchronous) < Topology.Patroni.SynchronousReplicas)
+                .Any(l => remaining.Count(m => m != l && m.MayBeSynchronous) < deployed.Patroni.SynchronousReplicas)
         )
             throw Refusal("too few synchronous replicas would remain", $"Add a replica. {Manual}");
     }

@@ -10,51 +10,48 @@ using HAPostgres.Runtime.Workflows.Leaders;
 namespace HAPostgres.Runtime.Workflows.Drain;
 
 /// <summary>Takes a host out of service. The operation stays unfinished until <see cref="DrainFinish"/> has returned the host.</summary>
-/// <remarks>The state is whether the host runs the leader.</remarks>
-internal sealed class DrainWorkflow(CommandContext context, string host) : IWorkflow<bool>
+internal sealed class DrainWorkflow(CommandContext context, string host) : IWorkflow<SpareHost>
 {
     private readonly DrainChecks _checks = new(context, host);
 
     public OperationKind Kind => OperationKind.Drain;
 
-    public async Task<bool> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    public async Task<SpareHost> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
         foreach (UnfinishedOperation other in await UnfinishedOperation.ReadAsync(context, cancel))
         {
             if (other.Kind == Kind ? other.Data.GetString() != host : other.Kind != OperationKind.DatabaseRestore)
                 throw other.Rejection($"drain {host}");
         }
-        (SwarmNode node, ClusterView view) = await _checks.RunAsync(cancel);
-        await _checks.WarnAsync(node, cancel);
-        if (Leads(view))
-            _ = CandidateChoice.ForSwitchover(_checks.Topology, view, null);
-        return Leads(view);
+        SpareHost state = await _checks.RunAsync(cancel);
+        await _checks.WarnAsync(state.Deployed, state.Node, cancel);
+        if (state.Leads)
+            _ = CandidateChoice.ForSwitchover(state.Deployed, state.View, null);
+        return state;
     }
 
-    public IEnumerable<Step> Plan(bool state)
+    public IEnumerable<Step> Plan(SpareHost state)
     {
-        if (state)
+        if (state.Leads)
             yield return new("switchover", host, $"move the leader away from {host}", Effect.Switchover, SwitchOverAsync);
         yield return new("drain", host, $"stop all tasks on {host}", Effect.Restart, DrainAsync)
         {
-            Stops = [.. _checks.Topology.Patroni.Members.Where(m => m.Host == host).Select(static m => m.Name)],
+            Stops = [.. state.Deployed.Patroni.Members.Where(m => m.Host == host).Select(static m => m.Name)],
         };
     }
 
-    public IEnumerable<Confirmation> Confirmations(bool state) => [new($"Take {host} out of service?")];
+    public IEnumerable<Confirmation> Confirmations(SpareHost state) => [new($"Take {host} out of service?")];
 
-    public Checkpoint Checkpoint(bool state) =>
+    public Checkpoint Checkpoint(SpareHost state) =>
         new($"a drain of {host}", $"Run 'drain {host} --finish' to return the host, or 'drain {host}' to prepare it for a reboot.", host)
         {
             Standing = "the host is out of service",
         };
 
-    private bool Leads(ClusterView view) => _checks.Runs(view.Leader!.Name);
-
     private async Task SwitchOverAsync(CancellationToken cancel)
     {
         // The prompt may have been open for a long time.
-        if (!Leads((await _checks.RunAsync(cancel)).View))
+        if (!(await _checks.RunAsync(cancel)).Leads)
             return;
         await Switchover.RunAsync(context, to: null, cancel);
         await GateWait.ForMembersAsync(context, Gate.Members, cancel);
@@ -63,10 +60,10 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
     private async Task DrainAsync(CancellationToken cancel)
     {
         await GateWait.ForQuorumAsync(context, cancel);
-        (SwarmNode node, ClusterView view) = await _checks.RunAsync(cancel);
-        if (Leads(view))
+        (ClusterTopology deployed, SwarmNode node, bool leads, ClusterView view) = await _checks.RunAsync(cancel);
+        if (leads)
             throw DeployException.Failed($"{host} has become the leader. Do not reboot it.", $"Run 'drain {host}' again.");
-        string member = _checks.Topology.Patroni.Members.FirstOrDefault(m => m.Host == host)?.Name ?? "";
+        string member = deployed.Patroni.Members.FirstOrDefault(m => m.Host == host)?.Name ?? "";
         // The job of the handover must start on another node.
         if (node.Availability == "active")
             await context.Swarm.UpdateNodeAsync(node.Id, static spec => spec.Availability = "pause", cancel);
