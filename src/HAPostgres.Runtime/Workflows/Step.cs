@@ -22,6 +22,9 @@ internal sealed record Step(string Kind, string Subject, string Title, Effect Ef
     /// <summary>The members whose PostgreSQL stops, if the effect and the subject do not show them.</summary>
     public IReadOnlyList<string> Stops { get; init; } = [];
 
+    /// <summary>Whether the step stops no member and changes no leader, although its effect interrupts clients in the same way.</summary>
+    public bool KeepsMembers { get; init; }
+
     /// <summary>The name in traces. Queries match it, so a released name must not change.</summary>
     public string SpanName { get; init; } = Title;
 

@@ -82,28 +82,30 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
     }
 
     protected Step Request(string request, string title, Effect effect = Effect.Nothing) =>
-        new(request, "import", title, effect, cancel => RequestAsync(request, cancel));
+        new(request, "import", title, effect, cancel => RequestAsync(request, cancel)) { KeepsMembers = true };
 
     /// <summary>Requests a copy, and reports its progress until it is complete. The copy continues if this process ends.</summary>
-    protected Step Copy(string request, string title, Effect effect) => new("copy", "import", title, effect, async cancel =>
+    protected Step Copy(string request, string title, Effect effect) => new("copy", "import", title, effect, cancel => CopyAsync(request, cancel)) { KeepsMembers = true };
+
+    private async Task CopyAsync(string request, CancellationToken cancel)
+    {
+        await RequestAsync(request, cancel);
+        for (long worked = context.Clock.GetTimestamp(); Progress!.Phase == "copying"; )
         {
-            await RequestAsync(request, cancel);
-            for (long worked = context.Clock.GetTimestamp(); Progress!.Phase == "copying"; )
-            {
-                context.Report.Line("import", $"{Progress}");
-                var answer = await Observation.OfAsync(() => RequestAsync("wait", cancel), cancel);
-                if (!answer.IsSeen(out _, out string? reason))
-                    context.Report.Warn("could not read", $"{ImportProgress.Subject}: {reason}");
-                if ((reason ?? Progress.Problem) is not { } problem)
-                    worked = context.Clock.GetTimestamp();
-                else if (context.Clock.GetElapsedTime(worked) > context.Options.Timeout)
-                    throw new DeployException(ExitCode.TimedOut, $"The copy is not progressing: {problem}.", "Fix the cause.");
-                else
-                    await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
-            }
-            if (Progress.Failure is { } failure)
-                throw DeployException.Failed($"The copy failed: {failure}.", "Fix the cause, then run 'deploy' to copy again.");
-        });
+            context.Report.Line("import", $"{Progress}");
+            var answer = await Observation.OfAsync(() => RequestAsync("wait", cancel), cancel);
+            if (!answer.IsSeen(out _, out string? reason))
+                context.Report.Warn("could not read", $"{ImportProgress.Subject}: {reason}");
+            if ((reason ?? Progress.Problem) is not { } problem)
+                worked = context.Clock.GetTimestamp();
+            else if (context.Clock.GetElapsedTime(worked) > context.Options.Timeout)
+                throw new DeployException(ExitCode.TimedOut, $"The copy is not progressing: {problem}.", "Fix the cause.");
+            else
+                await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
+        }
+        if (Progress.Failure is { } failure)
+            throw DeployException.Failed($"The copy failed: {failure}.", "Fix the cause, then run 'deploy' to copy again.");
+    }
 
     protected async Task<ImportProgress> RequestAsync(string request, CancellationToken cancel)
     {

@@ -31,9 +31,8 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
     {
         Step[] disruptive =
         [
-            // The effect of an import's step describes its pause. It stops no member and changes no leader.
             .. steps.Where(static s =>
-                s.Subject != "import" && (s.Stops.Count > 0 || IsDisruptive(s.Effect) || IsDisruptive(s.MayRequire))
+                !s.KeepsMembers && (s.Stops.Count > 0 || IsDisruptive(s.Effect) || IsDisruptive(s.MayRequire))
             ),
         ];
         if (disruptive.Length == 0)
