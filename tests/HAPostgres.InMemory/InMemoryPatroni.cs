@@ -205,6 +205,9 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     public void Patch(JsonObject patch)
     {
         Merge(Dynamic, patch);
+        // Without the delay, the replicas replay the WAL that it has held back.
+        if (patch["postgresql"]?["parameters"]?["recovery_min_apply_delay"]?.ToString() == "0")
+            Work.Backlog.Clear();
         foreach (InMemoryMember member in _members.Values)
             member.Reload(Parameters);
     }

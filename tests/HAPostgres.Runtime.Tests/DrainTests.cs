@@ -141,8 +141,6 @@ public class DrainTests
                 cluster.Patroni.Work.Backlog["patroni-b"] = cluster.Patroni.Work.Backlog["patroni-c"] = 200 << 20;
 
                 await Refused(cluster, "switchover", "recovery_min_apply_delay holds back, so deploy the value 0 first");
-                // The replicas replay the backlog as soon as they have the new value.
-                cluster.Patroni.Work.Backlog.Clear();
                 await cluster.DeployAsync(Delayed.Replace("1h", "0", StringComparison.Ordinal));
 
                 Assert.Contains("is the leader", (await RunAsync(cluster, "switchover")).Said, StringComparison.Ordinal);
