@@ -53,7 +53,7 @@ public sealed class ClusterSnapshotTests
     private static string[] State(InMemoryCluster cluster) =>
         [
             .. cluster.Picture().Split('\n'),
-            .. cluster.RolesAndDatabases,
+            .. cluster.Catalog.RolesAndDatabases,
             .. cluster.Roles.Passwords.Keys,
             .. Files(cluster)
                 .Select(file => $"{Path.GetRelativePath(cluster.Secrets.FullName, file)} {Secrets.PrivateFile.Exposure(file)}"),

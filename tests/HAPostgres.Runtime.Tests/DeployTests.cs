@@ -96,18 +96,18 @@ public class DeployTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
-            cluster.BrokenFile = ("sql/b.sql", "verifier");
+            cluster.Catalog.BrokenFile = ("sql/b.sql", "verifier");
             DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("sql/b.sql did not run in database app", failed.Message, StringComparison.Ordinal);
-            cluster.BrokenFile = ("sql/b.sql", "rolled-back");
+            cluster.Catalog.BrokenFile = ("sql/b.sql", "rolled-back");
             failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("sql/b.sql failed in database app", failed.Message, StringComparison.Ordinal);
-            (cluster.BrokenFile, cluster.UnansweredFile) = (null, "sql/b.sql");
+            (cluster.Catalog.BrokenFile, cluster.Catalog.UnansweredFile) = (null, "sql/b.sql");
             failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("unknown whether sql/b.sql ran in database app", failed.Message, StringComparison.Ordinal);
             await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
             await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
-            Assert.Equal(["c.sql", "sql/b.sql", "a.sql"], cluster.SqlFiles.Select(static f => f.File));
+            Assert.Equal(["c.sql", "sql/b.sql", "a.sql"], cluster.Catalog.SqlFiles.Select(static f => f.File));
             Assert.Equal(3, cluster.Patroni.Starts.Count);
             Assert.DoesNotContain(cluster.Swarm.Names, static n => n.Contains("_sql_", StringComparison.Ordinal));
         });

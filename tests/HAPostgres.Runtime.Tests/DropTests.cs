@@ -23,12 +23,12 @@ public class DropTests
             using InMemoryCluster cluster = await UpAsync(clock);
             if (afterAnother)
                 await cluster.DeployAsync(InMemoryRun.Manifest);
-            Assert.Equal(s_all, cluster.RolesAndDatabases);
+            Assert.Equal(s_all, cluster.Catalog.RolesAndDatabases);
             await cluster.DeployAsync(InMemoryRun.Manifest, s_drop);
-            Assert.Equal(s_left, cluster.RolesAndDatabases);
+            Assert.Equal(s_left, cluster.Catalog.RolesAndDatabases);
             // Nothing is left to confirm.
             await cluster.DeployAsync(InMemoryRun.Manifest, new DeployOptions { Drop = true });
-            Assert.Equal(s_left, cluster.RolesAndDatabases);
+            Assert.Equal(s_left, cluster.Catalog.RolesAndDatabases);
         });
 
     [Fact]
@@ -43,7 +43,7 @@ public class DropTests
             Assert.Equal(ExitCode.NotConfirmed, refused.ExitCode);
             Assert.Contains("database reports (12 MB)", refused.Message, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
-            Assert.Equal(s_all, cluster.RolesAndDatabases);
+            Assert.Equal(s_all, cluster.Catalog.RolesAndDatabases);
         });
 
     [Fact]
@@ -51,13 +51,13 @@ public class DropTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            cluster.Use = "database reports has 2 sessions (report)";
+            cluster.Catalog.Use = "database reports has 2 sessions (report)";
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Manifest, s_drop));
-            Assert.Contains(cluster.Use, refused.Message, StringComparison.Ordinal);
-            Assert.Equal(s_all, cluster.RolesAndDatabases);
-            cluster.Use = "";
+            Assert.Contains(cluster.Catalog.Use, refused.Message, StringComparison.Ordinal);
+            Assert.Equal(s_all, cluster.Catalog.RolesAndDatabases);
+            cluster.Catalog.Use = "";
             await cluster.DeployAsync(InMemoryRun.Manifest, s_drop);
-            Assert.Equal(s_left, cluster.RolesAndDatabases);
+            Assert.Equal(s_left, cluster.Catalog.RolesAndDatabases);
         });
 
     [Fact]
@@ -87,14 +87,14 @@ public class DropTests
                     await interruption.RunAsync(cluster, cancel => cluster.DeployUntilAsync(InMemoryRun.Manifest, s_drop, cancel));
                 await cluster.DeployAsync(InMemoryRun.Manifest, s_drop);
                 changes = interruption is null ? made : changes;
-                Assert.Equal(s_left, cluster.RolesAndDatabases);
+                Assert.Equal(s_left, cluster.Catalog.RolesAndDatabases);
             });
     }
 
     private static async Task<InMemoryCluster> UpAsync(TimeProvider clock)
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, InMemoryRun.MoreObjects);
-        cluster.RolesAndDatabases.Add("database hand");
+        cluster.Catalog.RolesAndDatabases.Add("database hand");
         return cluster;
     }
 }

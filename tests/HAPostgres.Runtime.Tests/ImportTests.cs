@@ -78,10 +78,10 @@ public class ImportTests
             await cluster.RunAsync("deploy");
             await cluster.RunAsync("promote");
             Assert.DoesNotContain(changes, static c => c.StartsWith("create orders-objects-", StringComparison.Ordinal));
-            Assert.Empty(cluster.SqlFiles);
+            Assert.Empty(cluster.Catalog.SqlFiles);
 
             await cluster.RunAsync(Finish);
-            Assert.Equal("a.sql", Assert.Single(cluster.SqlFiles).File);
+            Assert.Equal("a.sql", Assert.Single(cluster.Catalog.SqlFiles).File);
         });
 
     [Fact]

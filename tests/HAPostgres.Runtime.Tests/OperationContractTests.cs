@@ -180,7 +180,7 @@ public class OperationContractTests
             '\n',
             [
                 .. cluster.Swarm.Services.Select(s => $"{s.Spec!.Name}: {cluster.Swarm.RunningTasks(s.Spec.Name!).Count}").Order(),
-                .. cluster.RolesAndDatabases,
+                .. cluster.Catalog.RolesAndDatabases,
                 .. cluster.Patroni.Running,
                 $"standby: {cluster.Patroni.IsStandby}",
                 $"trusted CAs: {File.ReadAllText(context.Secrets.CaPath).Split("BEGIN").Length - 1}",

@@ -13,7 +13,7 @@ public class PrivilegeTests
             string member = Manifest("""{ "name": "app", "memberOf": ["pg_monitor"] }"""),
                 plain = Manifest("\"app\"");
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, member, "a", "b", "c");
-            cluster.IgnoresObjectChanges = true;
+            cluster.Catalog.IgnoresObjectChanges = true;
 
             for (int attempt = 0; attempt < 2; attempt++)
             {
@@ -25,7 +25,7 @@ public class PrivilegeTests
                 );
             }
 
-            cluster.IgnoresObjectChanges = false;
+            cluster.Catalog.IgnoresObjectChanges = false;
             await cluster.DeployAsync(plain);
         });
 

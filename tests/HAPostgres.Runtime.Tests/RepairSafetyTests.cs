@@ -27,7 +27,7 @@ public class RepairSafetyTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.LostObjects.Add(InternalObjects.Of(Example.Topology).Last().Key);
+            cluster.Catalog.LostObjects.Add(InternalObjects.Of(Example.Topology).Last().Key);
             cluster.Open(InMemoryRun.Reloads).Dispose();
 
             JsonElement finding = (await cluster.RunAsync(DoctorCommand.Definition)).Json[0];
@@ -44,7 +44,7 @@ public class RepairSafetyTests
                 ["objects", "record", "configure", "complete"],
                 deploy.Json.GetProperty("steps").EnumerateArray().Select(static s => $"{s.GetProperty("kind")}")
             );
-            Assert.Empty(cluster.LostObjects);
+            Assert.Empty(cluster.Catalog.LostObjects);
         });
 
     [Fact]
