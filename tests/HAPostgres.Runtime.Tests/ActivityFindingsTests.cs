@@ -152,7 +152,10 @@ public class ActivityFindingsTests
     public void The_slot_of_a_deployed_member_is_not_to_be_dropped_after_the_manifest_has_lost_the_member()
     {
         PatroniMember leaving = s_topology.Patroni.Members[^1];
-        ClusterTopology edited = s_topology with { Patroni = s_topology.Patroni with { Members = [.. s_topology.Patroni.Members.SkipLast(1)] } };
+        ClusterTopology edited = s_topology with
+        {
+            Patroni = s_topology.Patroni with { Members = new(s_topology.Patroni.Members.SkipLast(1)) },
+        };
         MemberActivity leader = new() { Slots = [new(leaving.SlotName, false, 1 << 20)] };
 
         var findings = Findings.Of(edited, With(leader) with { DeployedTopologies = [s_topology] });

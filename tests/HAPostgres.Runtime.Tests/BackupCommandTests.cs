@@ -2,7 +2,7 @@ using HAPostgres.InMemory;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Commands;
 using Xunit;
-using static HAPostgres.Runtime.Tests.RestoreCommandTests;
+using static HAPostgres.Runtime.Tests.BackupCluster;
 
 namespace HAPostgres.Runtime.Tests;
 

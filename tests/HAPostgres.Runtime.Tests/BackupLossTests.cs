@@ -10,7 +10,7 @@ public class BackupLossTests
 {
     private const string LostEarlier = """, "lost": [{"label": "20261123-100000F", "stop": 1795428003, "noticed": 1796032700}]""";
 
-    /// <summary>The only backup of <see cref="RestoreCommandTests.Info"/>, which pgBackRest still lists.</summary>
+    /// <summary>The only backup of <see cref="BackupCluster.Info"/>, which pgBackRest still lists.</summary>
     private const string LostOnly = """
         , "absent": ["20261130-100000F"], "lost": [{"label": "20261130-100000F", "stop": 1796032803, "noticed": 1796033000}]
         """;
@@ -21,7 +21,7 @@ public class BackupLossTests
     public void Doctor_backups_and_status_report_a_loss(string facts, string severity, int remaining, string text) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.MoreFacts = facts;
 
             JsonElement finding = Assert.Single(await FindingsAsync(cluster, "backups-lost"));
@@ -40,7 +40,7 @@ public class BackupLossTests
     public void An_unreadable_inventory_or_repository_is_no_loss() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.MoreFacts = """, "lost": [], "lossUnknown": "password authentication failed" """;
 
             CommandAnswer backups = await cluster.RunAsync(BackupsCommand.Definition);
@@ -58,7 +58,7 @@ public class BackupLossTests
     public void A_verification_is_outdated_if_every_backup_is_newer(long ended, bool outdated) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.Verified = UpgradeRun.Verification(DateTimeOffset.FromUnixTimeSeconds(ended));
 
             CommandAnswer backups = await cluster.RunAsync(BackupsCommand.Definition);
@@ -72,7 +72,7 @@ public class BackupLossTests
     public void A_failed_manual_backup_shows_its_cause_and_recommends_no_log(string code, string message) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             var run = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job => job.Request is ManualBackup.Request ? JobAnswer.Failure("the cause", code) : run(job);
 

@@ -13,7 +13,7 @@ public class BackupVerificationTests
     public void A_verification_ends_with_what_it_found_and_backups_shows_it(bool passed, string message, ExitCode code) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.Verified =
                 $$"""{"ok": {{(passed ? "true" : "false")}}, "message": "{{message}}", """
                 + """ "recovered": "", "started": 1796032800, "ended": 1796032900}""";
@@ -28,7 +28,7 @@ public class BackupVerificationTests
     public void A_verification_that_said_nothing_did_not_pass() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await cluster.RefusesAsync(ExitCode.Failed, "Could not verify backup-c", RestoreCommand.Definition, "--verify");
         });
 
@@ -36,7 +36,7 @@ public class BackupVerificationTests
     public void A_verification_waits_for_a_running_one_and_then_runs_once() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.Verified = """{"ok": true, "message": "", "recovered": "", "started": 1796032800, "ended": 1796032900}""";
             var run = cluster.Swarm.RunJob;
             int attempts = 0;
@@ -54,7 +54,7 @@ public class BackupVerificationTests
     public void A_verification_fails_if_the_running_one_never_finishes() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             var run = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job => job.Request is Verification.Request ? JobAnswer.Failure("busy", RepositoryJob.Locked) : run(job);
             long start = clock.GetTimestamp();

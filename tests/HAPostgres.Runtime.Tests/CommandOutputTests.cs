@@ -36,7 +36,7 @@ public class CommandOutputTests
     public void Default_output_matches_the_snapshot(string command) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = command == Restore ? await RestoreCommandTests.UpAsync(clock) : await CommandRun.UpAsync(clock);
+            using InMemoryCluster cluster = command == Restore ? await BackupCluster.UpAsync(clock) : await CommandRun.UpAsync(clock);
             if (command == "doctor")
                 cluster.Patroni.Broken.UnionWith(["patroni-b", "patroni-c"]);
             AssertSnapshot(command.Split(' ')[0], await RunAsync(cluster, command));
@@ -46,7 +46,7 @@ public class CommandOutputTests
     public void Restore_prints_the_backup_before_stopping_members_and_each_phase_as_it_starts() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             using StringWriter output = new();
             Dictionary<string, string> printed = [];
             cluster.Repository.During = job => printed[job.Purpose] = output.ToString();
@@ -74,7 +74,7 @@ public class CommandOutputTests
     public void A_changing_command_prints_steps_and_then_one_result(string command, string result) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             string[] lines = (await RunAsync(cluster, command)).TrimEnd().Split('\n');
             Assert.Contains(lines, static line => Regex.IsMatch(line, @"s\] ([A-Z]\w+ing|step 1 of) "));
             Assert.Equal(lines[^1], Assert.Single(lines, line => line.Contains($"] {result}: ", StringComparison.Ordinal)));

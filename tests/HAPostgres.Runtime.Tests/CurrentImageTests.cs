@@ -36,7 +36,10 @@ public class CurrentImageTests
     public void The_commands_for_an_incident_work_with_unqualified_images_of_an_earlier_release() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await UpAsync(clock, Manifest("1", """ "patroni": { "image": "hapostgres/patroni:1-pg17" }, """));
+            using InMemoryCluster cluster = await UpAsync(
+                clock,
+                Manifest("1", """ "patroni": { "image": "hapostgres/patroni:1-pg17" }, """)
+            );
             cluster.Open(Manifest("2")).Dispose();
             cluster.Swarm.FailureOf = static (service, _) =>
                 service.TaskTemplate!.ContainerSpec!.Image is { } image && image.Contains(":2", StringComparison.Ordinal)
@@ -93,13 +96,17 @@ public class CurrentImageTests
     private static string Manifest(string version, string section = "") =>
         $$"""
             { "name": "orders", "hosts": ["a", "b", "c"], "images": { "tag": "{{version}}" }, {{section}}
-              "backup": { "repositories": [{ "host": "c" }] }, "monitoring": { "prometheus": { "host": "c" } } }
+              "backup": { "repositories": [{ "host": "c" }] }, "monitoring": { "prometheus": "c" } }
             """;
 
     private static async Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest)
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, manifest);
-        cluster.Repository.Info = RestoreCommandTests.Info;
+        cluster.Repository.Info = BackupCluster.Info.Replace(
+            "\"system-id\":1",
+            "\"system-id\":7000000000000000001",
+            StringComparison.Ordinal
+        );
         cluster.Repository.Verified = """{"ok": true, "message": "", "recovered": "", "started": 1796032800, "ended": 1796032900}""";
         Func<JobRequest, JobAnswer> others = cluster.Swarm.RunJob;
         cluster.Swarm.RunJob = job =>

@@ -195,7 +195,7 @@ public class DatabaseRestoreTests
     private static void Run(Func<InMemoryCluster, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await test(cluster);
         });
 

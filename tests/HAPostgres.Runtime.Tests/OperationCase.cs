@@ -25,23 +25,23 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
                 "restore --name P --confirm orders",
                 OperationKind.Restore,
                 $"{Rolling} {Rotations} {Repairs}",
-                RestoreCommandTests.UpAsync
+                BackupCluster.UpAsync
             ),
             ["restore a database"] = new(
                 "restore --database app --name P --replace --confirm app",
                 OperationKind.DatabaseRestore,
                 "drill",
-                RestoreCommandTests.UpAsync
+                BackupCluster.UpAsync
             ),
             ["rotate passwords"] = new("secrets rotate", OperationKind.Rotation, Rolling, RunningAsync),
             ["renew certificates"] = new("certs renew", OperationKind.Rotation, Rolling, RunningAsync),
             ["add a CA"] = new("certs rotate-ca", OperationKind.Rotation, Rolling, RunningAsync) { KeepsLocalKey = true },
             ["retire a CA"] = new("certs rotate-ca", OperationKind.Rotation, Rolling, After("certs rotate-ca")),
             ["promote"] = new("promote", OperationKind.Promote, "deploy up restart drill", static clock =>
-                PairedAsync(StandbyCommandTests.UpAsync(clock))
+                PairedAsync(StandbyCluster.UpAsync(clock))
             ),
             ["demote"] = new("demote", OperationKind.Demote, $"deploy up restart drill switchover reinit {Rotations}", static clock =>
-                PairedAsync(StandbyCommandTests.PrimaryAsync(clock))
+                PairedAsync(StandbyCluster.PrimaryAsync(clock))
             ),
             ["stop"] = new("stop --confirm orders", OperationKind.Stop, $"{Rolling} {Rotations} restore switchover", RunningAsync),
             ["start"] = new("start", OperationKind.Start, $"{Rolling} {Rotations} restore", After("stop --confirm orders")),

@@ -14,7 +14,7 @@ public class OperationConflictTests
     public void Up_with_a_restore_has_the_conflicts_of_a_deployment(string kind) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
             await LeaveUnfinishedAsync(context, Enum.Parse<OperationKind>(kind));
 

@@ -94,7 +94,7 @@ public class ReadsWithoutJobsTests
     private static void Run(Func<InMemoryCluster, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await test(cluster);
         });
 }

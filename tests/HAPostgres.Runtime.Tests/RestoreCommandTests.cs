@@ -7,26 +7,12 @@ using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
 using Xunit;
+using static HAPostgres.Runtime.Tests.BackupCluster;
 
 namespace HAPostgres.Runtime.Tests;
 
 public class RestoreCommandTests
 {
-    internal const string Manifest = """
-        { "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] } }
-        """;
-
-    internal const string Label = "20261130-100000F";
-
-    /// <summary>One full backup, which ended at 10:00:03 UTC on 30 November 2026.</summary>
-    internal const string Info = """
-        [{"archive":[{"database":{"id":1,"repo-key":1},"id":"17-1","max":"000000010000000000000006","min":"000000010000000000000001"}],
-          "backup":[{"archive":{"start":"000000010000000000000002"},"database":{"id":1,"repo-key":1},"error":false,"info":{"delta":1,"repository":{"delta":1},"size":1},
-            "label":"20261130-100000F","timestamp":{"start":1796032800,"stop":1796032803},"type":"full"}],
-          "db":[{"id":1,"repo-key":1,"system-id":1,"version":"17"}],"name":"orders",
-          "repo":[{"cipher":"aes-256-cbc","key":1,"status":{"code":0,"message":"ok"}}],"status":{"code":0,"message":"ok"}}]
-        """;
-
     [Fact]
     public void The_leaders_data_is_restored_while_nobody_runs_and_the_others_copy_it() =>
         VirtualTime.Run(static async clock =>
@@ -353,11 +339,4 @@ public class RestoreCommandTests
             await cluster.RunAsync(RestoreCommand.Definition, "--discard", "--confirm", "orders");
             Assert.Equal(["discard a", "discard b", "discard c"], cluster.Repository.Done.Order());
         });
-
-    internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock)
-    {
-        InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
-        cluster.Repository.Info = Info;
-        return cluster;
-    }
 }

@@ -57,7 +57,7 @@ public class RestoreFallbackTests
     private static void Run(string[] corrupt, Func<InMemoryCluster, List<Recovery.Route>, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             List<Recovery.Route> attempts = [];
             Func<JobRequest, JobAnswer> others = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job =>

@@ -95,7 +95,7 @@ public class RestoreInterruptionTests
         void Run(Func<InMemoryCluster, SortedDictionary<string, string>, Task> test) =>
             VirtualTime.Run(async clock =>
             {
-                using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+                using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
                 SortedDictionary<string, string> data = WatchData(cluster);
                 if (prepare is not null)
                     await prepare(cluster);

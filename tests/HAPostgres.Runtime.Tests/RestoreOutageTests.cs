@@ -146,7 +146,7 @@ public class RestoreOutageTests
     private static void Run(Func<InMemoryCluster, TimeProvider, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await test(cluster, clock);
         });
 }

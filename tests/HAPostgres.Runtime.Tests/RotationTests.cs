@@ -6,26 +6,13 @@ using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
+using static HAPostgres.Runtime.Tests.RotationCluster;
 
 namespace HAPostgres.Runtime.Tests;
 
 /// <summary>New passwords for a running cluster, whose members and poolers can log in all the time.</summary>
 public class RotationTests
 {
-    private const string Manifest =
-        """{ "name": "orders", "hosts": ["a", "b", "c"], "patroni": { "synchronousMode": "on" }, "postgres": { "roles": ["shop"] } }""";
-
-    private static readonly string[] s_own =
-    [
-        "superuser_password",
-        "replication_password",
-        "rewind_password",
-        "restapi_password",
-        "monitor_password",
-        "pgbouncer_password",
-        "haproxy_stats_password",
-    ];
-
     [LongFact]
     public void Passwords_change_after_deployments_that_restarted_no_member() =>
         VirtualTime.Run(static async clock =>
@@ -42,7 +29,7 @@ public class RotationTests
         });
 
     [Fact]
-    public void All_of_the_clusters_own_passwords_change_with_one_switchover_and_nobody_is_locked_out() =>
+    public void All_of_the_clusterOwn_passwords_change_with_one_switchover_and_nobody_is_locked_out() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
@@ -51,12 +38,12 @@ public class RotationTests
             CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "rotate", "--yes");
 
             watch.AssertNobodyLockedOut();
-            Assert.Equal(s_own, answer.Strings("changed"));
+            Assert.Equal(Own, answer.Strings("changed"));
             Assert.All(RolePassword.Own(Topology(cluster)), r => Assert.NotEqual(before[r.Role], cluster.Roles.Passwords[r.Role]));
             Assert.Equal(before["shop"], cluster.Roles.Passwords["shop"]);
             Assert.Equal(2, cluster.Patroni.Timeline);
             Assert.Equal(Enumerable.Range(1, 14).Select(static n => $"step {n} of 14"), answer.StepNumbers);
-            AssertSettled(cluster, s_own.Length);
+            AssertSettled(cluster, Own.Length);
             // The next deployment finds nothing to do.
             List<string> changes = cluster.Record();
             await cluster.DeployAsync(Manifest);
@@ -146,7 +133,7 @@ public class RotationTests
             using LoginWatch watch = new(cluster);
             await cluster.RotateUntilAsync([], CancellationToken.None);
             watch.AssertNobodyLockedOut();
-            AssertSettled(cluster, s_own.Length);
+            AssertSettled(cluster, Own.Length);
         });
 
     [LongTheory, InlineData(""), InlineData("change"), InlineData("rollback")]
@@ -165,9 +152,9 @@ public class RotationTests
             CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, back);
 
             watch.AssertNobodyLockedOut();
-            Assert.Equal(s_own, answer.Strings("changed"));
+            Assert.Equal(Own, answer.Strings("changed"));
             Assert.Equal(before, cluster.Roles.Passwords);
-            AssertSettled(cluster, s_own.Length);
+            AssertSettled(cluster, Own.Length);
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no previous value of any password", SecretsCommand.Definition, back);
 
             async Task FailAsync(params string[] arguments)
@@ -212,63 +199,6 @@ public class RotationTests
         ]);
         Assert.Equal(name[..62] + ".2", secrets.NextName(name));
     }
-
-    [Fact]
-    public void A_given_password_is_taken() =>
-        VirtualTime.Run(static async clock =>
-        {
-            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
-            Env(cluster).Set(new Dictionary<string, string?> { ["ROLE_SHOP_PASSWORD_NEXT"] = "Given123" });
-            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "role_shop_password", "--yes");
-            Assert.Equal("Given123", cluster.Roles.Passwords["shop"]);
-            Assert.Equal("Given123", Env(cluster)["ROLE_SHOP_PASSWORD"]);
-        });
-
-    [Fact]
-    public void A_verifier_is_taken_and_never_replaced_by_a_password_that_the_application_does_not_know() =>
-        VirtualTime.Run(static async clock =>
-        {
-            string key = Convert.ToBase64String(new byte[32]),
-                verifier = $"SCRAM-SHA-256$4096:c2FsdA==${key}:{key}";
-            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
-            Env(cluster).Set(new Dictionary<string, string?> { ["ROLE_SHOP_PASSWORD_NEXT"] = verifier });
-            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "shop", "--yes");
-
-            await cluster.RefusesAsync(
-                ExitCode.PreconditionMissing,
-                "is a SCRAM verifier",
-                SecretsCommand.Definition,
-                "rotate",
-                "shop",
-                "--yes"
-            );
-            Assert.Equal(verifier, cluster.Roles.Passwords["shop"]);
-
-            Env(cluster).Set(new Dictionary<string, string?> { ["HAPOSTGRES_MONITOR_PASSWORD_NEXT"] = verifier });
-            await cluster.RefusesAsync(
-                ExitCode.PreconditionMissing,
-                "letter or digit",
-                SecretsCommand.Definition,
-                "rotate",
-                "monitor_password",
-                "--yes"
-            );
-        });
-
-    [Theory]
-    [InlineData("sh op", "letter or digit")]
-    [InlineData("SCRAM-SHA-256096:c2FsdA==", "SCRAM verifier")]
-    [InlineData("", "current password")]
-    public void A_value_that_cannot_be_the_next_password_changes_nothing(string value, string words) =>
-        VirtualTime.Run(async clock =>
-        {
-            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
-            value = value.Length > 0 ? value : cluster.Roles.Passwords["shop"];
-            Env(cluster).Set(new Dictionary<string, string?> { ["ROLE_SHOP_PASSWORD_NEXT"] = value });
-            string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.PreconditionMissing, words, SecretsCommand.Definition, "rotate", "shop", "--yes");
-            Assert.Equal(before, cluster.Picture());
-        });
 
     [Theory]
     [InlineData("shops", "The cluster has no password 'shops'")]
@@ -348,46 +278,7 @@ public class RotationTests
                     await cluster.RotateUntilAsync(names, CancellationToken.None);
                 }
                 watch.AssertNobodyLockedOut();
-                AssertSettled(cluster, name.Length > 0 ? 0 : s_own.Length);
+                AssertSettled(cluster, name.Length > 0 ? 0 : Own.Length);
             });
-    }
-
-    /// <summary>Everybody has the same passwords, and nothing is left of the way there.</summary>
-    /// <param name="changed">How many of the cluster's own have another Swarm secret.</param>
-    private static void AssertSettled(InMemoryCluster cluster, int changed)
-    {
-        cluster.Settle();
-        ClusterTopology topology = Topology(cluster);
-        EnvFile env = Env(cluster);
-        Assert.All(RolePassword.All(topology), r =>
-            Assert.Equal(cluster.Roles.Passwords[r.Role], env[topology.Secrets.First(s => s.Target == r.Target).Variable])
-        );
-        Assert.DoesNotContain("_NEXT", File.ReadAllText(env.Path), StringComparison.Ordinal);
-        Assert.DoesNotContain(CertificateLogins.SecondLookupRole, cluster.Roles.Passwords.Keys);
-        Assert.False(CertificateLogins.AreOpen(cluster.Patroni.Dynamic, topology));
-        foreach (SwarmService service in cluster.Swarm.Services)
-        {
-            foreach ((string file, string value) in cluster.Swarm.Objects.MountedBy(service.Spec!.TaskTemplate!.ContainerSpec!))
-            {
-                if (topology.Secrets.First(s => s.Target == file) is { Variable.Length: > 0 } secret && s_own.Contains(secret.Key))
-                    Assert.Equal(env[secret.Variable], value);
-            }
-        }
-        Assert.Equal(
-            changed,
-            cluster.Swarm.Names.Count(n => s_own.Any(o => n.StartsWith($"secret orders_{o}_v1.", StringComparison.Ordinal)))
-        );
-        Assert.Equal(
-            s_own.Length,
-            cluster.Swarm.Names.Count(n => s_own.Any(o => n.StartsWith($"secret orders_{o}_v1", StringComparison.Ordinal)))
-        );
-    }
-
-    private static ClusterTopology Topology(InMemoryCluster cluster) => RenderedManifest.Of(cluster.Manifest).Topology;
-
-    private static EnvFile Env(InMemoryCluster cluster)
-    {
-        using CommandContext context = cluster.Open(cluster.Manifest);
-        return context.ReadEnv();
     }
 }

@@ -28,7 +28,7 @@ public class StandbyInterruptionTests
             VirtualTime.Run(async clock =>
             {
                 using InMemoryCluster cluster = await (
-                    change is "promote" or "copy" ? StandbyCommandTests.UpAsync(clock) : StandbyCommandTests.PrimaryAsync(clock)
+                    change is "promote" or "copy" ? StandbyCluster.UpAsync(clock) : StandbyCluster.PrimaryAsync(clock)
                 );
                 cluster.Upstream.IsStandby = change is "promote" or "hand over";
                 cluster.Upstream.OwnHistory = [0x1000000];
@@ -87,7 +87,7 @@ public class StandbyInterruptionTests
     public void A_demotion_that_c8723b09_left_unfinished_is_completed_after_a_deployment() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await StandbyCommandTests.PrimaryAsync(clock);
+            using InMemoryCluster cluster = await StandbyCluster.PrimaryAsync(clock);
             cluster.Upstream.IsStandby = true;
             await ScaleAsync(cluster, 0);
             await cluster.RunAsync(DeployCommand.Definition, "--yes", "--maintenance-unseen");
@@ -99,7 +99,7 @@ public class StandbyInterruptionTests
     private static void Stopped(Func<InMemoryCluster, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await StandbyCommandTests.PrimaryAsync(clock);
+            using InMemoryCluster cluster = await StandbyCluster.PrimaryAsync(clock);
             cluster.Upstream.IsStandby = true;
             cluster.Once(before: false, "orders-dr-last-position-", () =>
                 cluster.Swarm.BeforeChange = static (_, _) => throw new HttpRequestException("Connection refused")

@@ -99,7 +99,7 @@ public class UnfinishedRestoreTests
     public void A_record_that_cannot_be_read_is_unknown() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             Assert.Equal(0, (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinished").GetArrayLength());
             using CommandContext context = cluster.Open(cluster.Manifest);
             await new StoredList<object>(context, "journal").ChangeAsync(static _ => [new { Id = "1" }], CancellationToken.None);
@@ -174,7 +174,7 @@ public class UnfinishedRestoreTests
     public void A_member_whose_host_is_down_stays_fenced_until_the_restore_is_finished() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.During = _ => cluster.Swarm.SetState("b", "down");
             await cluster.RefusesAsync(ExitCode.Failed, "orders.patroni=b", RestoreCommand.Definition, "--confirm", "orders");
             cluster.Repository.During = static _ => { };
@@ -214,7 +214,7 @@ public class UnfinishedRestoreTests
     public void A_restore_from_another_cluster_is_finished_only_from_that_cluster() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
             await KillAsync(cluster, Swapped);
             UnfinishedOperation record = (await UnfinishedOperation.ReadAsync(context, CancellationToken.None))[0];
@@ -237,7 +237,7 @@ public class UnfinishedRestoreTests
     public void A_restore_that_has_lost_its_lock_starts_no_member() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             cluster.Repository.Faults["restore"] = "its service was removed";
             cluster.Once(before: true, "orders-restore-", () => cluster.Swarm.RemoveService("orders-deploy-lock"));
             await cluster.RefusesAsync(ExitCode.Failed, "was removed", RestoreCommand.Definition, "--confirm", "orders");
@@ -263,7 +263,7 @@ public class UnfinishedRestoreTests
     private static void Killed(string after, Func<InMemoryCluster, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await KillAsync(cluster, after);
             await test(cluster);
         });

@@ -63,7 +63,7 @@ public class UpgradeChecksTests
                 await cluster.RefusesAsync(Upgrade, "No backup has passed a verification");
             }
             // The only backup is newer than the verification.
-            (cluster.Repository.Info, cluster.Repository.Verified) = (RestoreCommandTests.Info, Verification(clock.GetUtcNow()));
+            (cluster.Repository.Info, cluster.Repository.Verified) = (BackupCluster.Info, Verification(clock.GetUtcNow()));
             await cluster.RefusesAsync(Upgrade, "No backup has passed a verification");
             cluster.Repository.Silence = "timed out";
             await cluster.RefusesAsync(Upgrade, "every repository is available");

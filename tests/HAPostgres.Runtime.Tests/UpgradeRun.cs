@@ -27,7 +27,7 @@ internal static class UpgradeRun
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest(17, more));
         // The backup has finished before its verification.
-        cluster.Repository.Info = RestoreCommandTests.Info.Replace("179603280", "176700000", StringComparison.Ordinal);
+        cluster.Repository.Info = BackupCluster.Info.Replace("179603280", "176700000", StringComparison.Ordinal);
         cluster.Repository.Verified = Verification(clock.GetUtcNow());
         return SettlingAfterUpdates(cluster).Edit(18, more);
     }

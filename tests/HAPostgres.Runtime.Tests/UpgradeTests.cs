@@ -279,7 +279,7 @@ public class UpgradeTests
     public void A_restore_into_an_earlier_version_requires_a_target_and_combines_its_PostgreSQL_with_the_image_of_the_origin() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             using CommandContext target = cluster.Open(cluster.Manifest);
             using CommandContext origin = target.With(RenderedManifest.Of(Manifest(18)).Topology with { Name = "shop" });
             await origin.Swarm.Api.Networks.CreateNetworkAsync(

@@ -91,7 +91,10 @@ public class VerifyCommandTests
             Func<JobRequest, JobAnswer> others = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job =>
                 job.Request is ServerSettings.Request ? JobAnswer.Of(new Readings<Dictionary<string, ServerSetting>>([], [])) : others(job);
-            Assert.Contains(new Check("parameters of patroni-c", false, "no response"), Of(await cluster.RunAsync(VerifyCommand.Definition)));
+            Assert.Contains(
+                new Check("parameters of patroni-c", false, "no response"),
+                Of(await cluster.RunAsync(VerifyCommand.Definition))
+            );
         });
 
     [Fact]

@@ -73,7 +73,7 @@ public class WorkflowRunnerTests
     public void A_command_without_steps_rejects_a_dry_run_instead_of_running() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await cluster.RefusesAsync(ExitCode.BadUsage, "no steps", RestoreCommand.Definition, "--verify", "--dry-run");
             await cluster.RefusesAsync(ExitCode.BadUsage, "no steps", SecretsCommand.Definition, "fetch", "--dry-run");
         });

@@ -61,8 +61,8 @@ internal sealed class SettingRules(ClusterTopology manifest, ClusterState state)
         let settings = State.Settings.Known!
         from text in settings.Members.TryGetValue(member.Name, out var values)
             ? Manifest.Postgres.Parameters.Select(p => Difference(p, values.GetValueOrDefault(p.Name))).OfType<string>()
-            : settings.Inactive.Contains(member.Name) ? ["not read, because the member is stopped or not deployed"]
-            : [settings.Unseen.GetValueOrDefault(member.Name, "no response")]
+        : settings.Inactive.Contains(member.Name) ? ["not read, because the member is stopped or not deployed"]
+        : [settings.Unseen.GetValueOrDefault(member.Name, "no response")]
         select Problem("parameter", $"parameters of {member.Name}", text).Fails($"parameters of {member.Name}");
 
     private string? Difference(PostgresParameter wanted, ServerSetting? actual) =>

@@ -10,7 +10,11 @@ namespace HAPostgres.Runtime.Probes;
 /// <summary>Times one query from this machine through each published port of each host.</summary>
 internal static class ConnectionProbe
 {
-    public static async Task<IReadOnlyList<ConnectionStatus>> RunAsync(CommandContext context, IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
+    public static async Task<IReadOnlyList<ConnectionStatus>> RunAsync(
+        CommandContext context,
+        IReadOnlyList<SwarmNode> nodes,
+        CancellationToken cancel
+    )
     {
         ClusterTopology topology = context.Topology;
         // A pooler without a leader holds every login until this timeout.

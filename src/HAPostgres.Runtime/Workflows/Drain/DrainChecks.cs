@@ -41,7 +41,9 @@ internal sealed class DrainChecks(CommandContext context, string host)
         var services = MemberServices.Of(deployed, state.Services).Where(m => m.Host != host).Select(static m => m.Service.Spec!.Name!);
         Gate gate = Gate.Services(services).And(Gate.EtcdExcept(Runs)).And(Gate.MembersExcept(Runs));
         GateResult result = await new GateWait(context, gate).SettleAsync(cancel);
-        return result.Reason is null ? new(deployed, node, Runs(result.View.Leader!.Name), result.View) : throw Refusal(result.Reason, "Run 'doctor' to find the cause.");
+        return result.Reason is null
+            ? new(deployed, node, Runs(result.View.Leader!.Name), result.View)
+            : throw Refusal(result.Reason, "Run 'doctor' to find the cause.");
 
         bool Runs(string member) =>
             deployed.Patroni.Members.Any(m => m.Name == member && m.Host == host)

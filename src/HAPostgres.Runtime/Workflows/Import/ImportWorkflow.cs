@@ -85,7 +85,8 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
         new(request, "import", title, effect, cancel => RequestAsync(request, cancel)) { KeepsMembers = true };
 
     /// <summary>Requests a copy, and reports its progress until it is complete. The copy continues if this process ends.</summary>
-    protected Step Copy(string request, string title, Effect effect) => new("copy", "import", title, effect, cancel => CopyAsync(request, cancel)) { KeepsMembers = true };
+    protected Step Copy(string request, string title, Effect effect) =>
+        new("copy", "import", title, effect, cancel => CopyAsync(request, cancel)) { KeepsMembers = true };
 
     private async Task CopyAsync(string request, CancellationToken cancel)
     {

@@ -31,9 +31,7 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
     {
         Step[] disruptive =
         [
-            .. steps.Where(static s =>
-                !s.KeepsMembers && (s.Stops.Count > 0 || IsDisruptive(s.Effect) || IsDisruptive(s.MayRequire))
-            ),
+            .. steps.Where(static s => !s.KeepsMembers && (s.Stops.Count > 0 || IsDisruptive(s.Effect) || IsDisruptive(s.MayRequire))),
         ];
         if (disruptive.Length == 0)
             return;
