@@ -55,6 +55,9 @@ public sealed class GuideTests : IAsyncDisposable
             INSERT INTO products VALUES (1)
             """
         );
+        // The search for the deletion runs as the superuser, and fails if this function captures its call.
+        Shell.Variables["trap"] = "CREATE FUNCTION public.pg_get_wal_records_info(text, pg_lsn) RETURNS int RETURN 0";
+        await Shell.Bash(Guide.AsOperator("hapg psql --user postgres -- --command \"$trap\""));
         await Shell.Bash("hapg backup; sleep 1");
         await Sql("DELETE FROM orders WHERE customer = 7");
         await Sql("SELECT pg_sleep(1); DROP TABLE products");
