@@ -2,7 +2,6 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Probes;
-using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.InMemory;

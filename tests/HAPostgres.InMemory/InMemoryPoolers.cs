@@ -1,6 +1,5 @@
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
-using HAPostgres.Runtime.Status;
 
 namespace HAPostgres.InMemory;
 

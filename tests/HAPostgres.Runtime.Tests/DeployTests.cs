@@ -1,6 +1,4 @@
-using Docker.DotNet.Models;
 using HAPostgres.InMemory;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;

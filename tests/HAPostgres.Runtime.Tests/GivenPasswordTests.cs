@@ -1,10 +1,5 @@
-using Docker.DotNet.Models;
 using HAPostgres.InMemory;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Swarm;
 using Xunit;
 using static HAPostgres.Runtime.Tests.RotationCluster;
 

@@ -1,7 +1,6 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Status;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -7,7 +7,6 @@ using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
-using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;

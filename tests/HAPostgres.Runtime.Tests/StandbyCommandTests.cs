@@ -1,10 +1,8 @@
-using System.Text.Json.Nodes;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Workflows.Setup;
 using Xunit;
 using static HAPostgres.Runtime.Tests.StandbyCluster;
 
