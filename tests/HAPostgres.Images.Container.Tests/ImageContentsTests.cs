@@ -58,6 +58,14 @@ public class ImageContentsTests
         Assert.Empty(found.Lacks);
     }
 
+    [Fact]
+    public async Task An_image_of_PostgreSQL_needs_psycopg2()
+    {
+        ImageContents found = await Look(s_patroni, Topology(""), ServiceKind.Patroni, "--tmpfs=/usr/lib/python3/dist-packages/psycopg2");
+
+        Assert.Equal(["python3 (3.10 or later) with psycopg2"], found.Lacks);
+    }
+
     private static async Task<ImageContents> Look(string image, ClusterTopology topology, ServiceKind kind, params string[] options)
     {
         (int code, string output) = await ToolImage.Run(

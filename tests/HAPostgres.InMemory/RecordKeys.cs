@@ -57,7 +57,7 @@ internal sealed record RecordKeys
 
     public RecordKeys Waive() => this with { Exists = false, Leader = null, IsInitialized = false, Outdated = [], Decision = "" };
 
-    /// <summary>Models read in hapg_agent/election/jobs.py.</summary>
+    /// <summary>Models read in hapg_agent/patroni/election.py.</summary>
     public ClusterRecord Read(IEnumerable<string> members, string configuration)
     {
         string[] waiting = [.. Reports.Keys.Where(m => Reports[m].Waiting)];
@@ -68,6 +68,9 @@ internal sealed record RecordKeys
             ? Leader is null && waiting.Any(m => !diverged.ContainsKey(m) || Members.IsEmpty)
             : !IsWaived && (!Reports.IsEmpty || !IsInitialized);
         (string? candidate, Dictionary<string, string> obstacles) = Verdict(members);
-        return new(lost, HasConfiguration ? configuration : "", waiting, [.. Comparison.Eligible(Reports)], candidate, obstacles, diverged);
+        return new(lost, HasConfiguration ? configuration : "", waiting, [.. Comparison.Eligible(Reports)], candidate, obstacles, diverged)
+        {
+            Unexamined = [.. obstacles.Keys.Except(Reports.Keys)],
+        };
     }
 }

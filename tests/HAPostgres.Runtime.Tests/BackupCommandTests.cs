@@ -2,7 +2,7 @@ using HAPostgres.InMemory;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Commands;
 using Xunit;
-using static HAPostgres.Runtime.Tests.RestoreCommandTests;
+using static HAPostgres.Runtime.Tests.BackupCluster;
 
 namespace HAPostgres.Runtime.Tests;
 
@@ -113,5 +113,6 @@ public class BackupCommandTests
                 await cluster.RefusesAsync(ExitCode.Failed, "still in progress after a day", BackupCommand.Definition);
 
             Assert.Equal(finishes ? ["backup c"] : [], cluster.Repository.Done);
+            Assert.InRange(attempts, 4, 400);
         });
 }

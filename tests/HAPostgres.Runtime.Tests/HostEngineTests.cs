@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Planning;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

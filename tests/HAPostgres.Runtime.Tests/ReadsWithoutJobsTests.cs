@@ -4,7 +4,7 @@ using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Planning;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -93,7 +93,7 @@ public class ReadsWithoutJobsTests
     private static void Run(Func<InMemoryCluster, Task> test) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            using InMemoryCluster cluster = await BackupCluster.UpAsync(clock);
             await test(cluster);
         });
 }

@@ -27,6 +27,13 @@ def login(host: str, port: int, user: str, password: str) -> sql.Endpoint:
     )
 
 
+def fall_back(server: sql.Endpoint, failure: Failure) -> sql.Endpoint:
+    """Uses template1 if a login has failed because the database postgres was closed or dropped. Raises any other failure."""
+    if 'FATAL: database "postgres"' not in str(failure):
+        raise failure
+    return server.replace(dbname='template1')
+
+
 @dataclasses.dataclass(frozen=True)
 class Frontend:
     """The poolers or the proxies. Any container on their network can join the name `tasks`, so each must present a certificate."""
@@ -71,14 +78,12 @@ class Cluster:
         return login(','.join(map(self.host, members)), self.port, self.superuser, 'superuser_password').replace(options=options)
 
     def open(self, member: str) -> sql.Endpoint:
-        """Tests a login for diagnosis and repair. It uses template1 if the database postgres was closed or dropped."""
+        """Tests a login for diagnosis and repair."""
         server = self.as_superuser(member).with_options(NO_LIBRARIES)
         try:
             server.psql('', timeout=15)
         except Failure as failure:
-            if 'FATAL: database "postgres"' not in str(failure):
-                raise
-            return server.replace(dbname='template1')
+            return fall_back(server, failure)
         return server
 
     def leader(self, role: str = 'read-write') -> sql.Endpoint:

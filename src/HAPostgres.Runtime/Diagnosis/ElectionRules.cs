@@ -27,7 +27,7 @@ internal sealed class ElectionRules(ClusterTopology manifest, ClusterState state
             yield break;
         RepairStep.Rejoin step = new(members.Where(m => State.Server(m.Name) is { Primary: true }).ToList() is [var one] ? one.Name : null);
         // The repair examines each member that has not reported its data, if its directory can be read.
-        record = record.Without(readable.Intersect(record.FindUnexamined()));
+        record = record.Without(readable.Intersect(record.Unexamined));
         yield return step.Primary is not null || record.Obstacles.Count == 0
             ? Repair(Outage("etcd-record-lost", "etcd", $"{ClusterRecord.Missing}, so no failover is possible"), step)
             : Repair(Outage("election-blocked", "etcd", record.Reason).First(ClusterRecord.BringBack), step)

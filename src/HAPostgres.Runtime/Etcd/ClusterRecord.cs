@@ -32,6 +32,9 @@ internal sealed record ClusterRecord(
     /// <summary>Null if replication is asynchronous.</summary>
     public Voters? Voters { get; init; }
 
+    /// <summary>The members that are obstacles only because their data is unknown.</summary>
+    public string[] Unexamined { get; init; } = [];
+
     public string Reason => $"{Missing}, and no member may lead yet: {Risks}";
 
     public string Risks => string.Join("; ", Obstacles.Select(static o => $"{o.Key} {o.Value}"));
@@ -43,10 +46,6 @@ internal sealed record ClusterRecord(
     }
 
     public JsonObject? ParseConfiguration() => Configuration.Length == 0 ? null : JsonNode.Parse(Configuration) as JsonObject;
-
-    /// <summary>The members that are obstacles only because their data is unknown.</summary>
-    public IEnumerable<string> FindUnexamined() =>
-        Obstacles.Where(static o => o.Value == "has not been examined").Select(static o => o.Key);
 
     public ClusterRecord Without(IEnumerable<string> members) =>
         this with

@@ -31,9 +31,10 @@ def read(cluster: Cluster, members: list[str], prefix: str) -> Json:
     else:
         # A member with the image of an earlier release writes 'initialize' when it starts, and no report.
         lost = not record.is_waived and bool(record.reports or 'initialize' not in record.values)
-    return dataclasses.asdict(record.verdict(cluster.members)) | {
+    verdict = record.verdict(cluster.members)
+    return dataclasses.asdict(verdict) | {
         'lost': lost, 'configuration': record.values.get('config', ''), 'eligible': eligible(record.reports), 'waiting': waiting,
-        'diverged': diverged, 'voters': voters(record),
+        'diverged': diverged, 'voters': voters(record), 'unexamined': sorted(verdict.obstacles.keys() - record.reports.keys()),
     }
 
 

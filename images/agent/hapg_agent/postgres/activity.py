@@ -3,7 +3,7 @@ import contextlib
 import re
 import time
 
-from hapg_agent.cluster import NO_LIBRARIES, Cluster
+from hapg_agent.cluster import NO_LIBRARIES, Cluster, fall_back
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json, read_each
 from hapg_agent.postgres import locks, slots
@@ -101,12 +101,12 @@ def snapshot(cluster: Cluster, member: str) -> Json:
         try:
             return endpoint.records(ACTIVITY, timeout=15)[0] | {'endpoint': endpoint}
         except Failure as failure:
-            if attempts and 'too many clients' in str(failure):
-                time.sleep(0.25)
-            elif attempts and 'FATAL: database "postgres"' in str(failure):
-                endpoint = endpoint.replace(dbname='template1')
-            else:
+            if not attempts:
                 raise
+            if 'too many clients' in str(failure):
+                time.sleep(0.25)
+            else:
+                endpoint = fall_back(endpoint, failure)
 
 
 def describe_session(session: Json) -> Json:
