@@ -67,15 +67,12 @@ public class EarlierReleaseTests
     [MemberData(nameof(Clusters))]
     public void Its_manifest_compiles(string cluster) => Assert.NotNull(Compile(cluster));
 
-    public static TheoryData<string> Releases => [.. Directory.GetDirectories(s_releases).Select(static d => Path.GetFileName(d))];
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public void Its_settings_are_still_there(string release)
+    [Fact]
+    public void The_settings_of_release_0_4_still_exist()
     {
         string page = File.ReadAllText(Path.Combine(Samples.Root, "docs", "settings.md"));
 
-        Assert.DoesNotContain(File.ReadLines(Path.Combine(s_releases, release, "settings.txt")), s =>
+        Assert.DoesNotContain(File.ReadLines(Path.Combine(s_releases, "settings.txt")), s =>
             !page.Contains($"\n| `{s}` |", StringComparison.Ordinal)
         );
     }

@@ -55,27 +55,18 @@ public class EarlierReleaseTests
         Assert.Equal(today.Name, DeployedTopologies.Of(record.State, wanted, [topology]).Name);
     }
 
-    public static TheoryData<string> Releases => [.. Directory.GetDirectories(s_releases).Select(static d => Path.GetFileName(d))];
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public void Its_commands_and_options_are_still_there(string release)
+    [Fact]
+    public void The_commands_and_options_of_release_0_4_still_exist()
     {
         RootCommand root = CommandLine.Build(Example.Topology);
 
-        string[] gone =
-        [
-            .. File.ReadLines(Path.Combine(s_releases, release, "commands.txt"))
-                .Where(line =>
-                    root.Subcommands.FirstOrDefault(c => c.Name == line.Split(' ')[0]) is not { } command
-                    || (
-                        line.Split(' ') is [_, var option]
-                        && !command.Options.Concat(root.Options).Any(o => o.Name == option || o.Aliases.Contains(option))
-                    )
-                ),
-        ];
+        IEnumerable<string> existing = root
+            .Subcommands.SelectMany(c => Names(c).Concat(Names(root)).Select(o => $"{c.Name} {o}").Append(c.Name))
+            .Concat(Names(root));
 
-        Assert.Empty(gone);
+        Assert.Empty(File.ReadLines(Path.Combine(s_releases, "commands.txt")).Except(existing));
+
+        static IEnumerable<string> Names(Command command) => command.Options.SelectMany(static o => o.Aliases.Append(o.Name));
     }
 
     [Fact]
