@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using HAPostgres.Catalogue;
 using HAPostgres.Json;
 using HAPostgres.Manifests;
+using HAPostgres.Resolving;
 using HAPostgres.Rules;
 
 namespace HAPostgres;
@@ -93,22 +94,12 @@ public static class ManifestCompiler
             );
             return default;
         }
-        var paths = new ManifestPaths(root);
-        (ClusterTopology topology, ManifestDiagnostic? conflict) = SizingChoice.Resolve(manifest, Errors);
-        var context = new RuleContext(topology, manifest, paths, failed, sink) { SizingConflict = conflict };
+        ClusterTopology topology = Resolver.Resolve(manifest);
+        var context = new RuleContext(topology, manifest, new ManifestPaths(root), failed, sink);
         foreach (Rule rule in rules)
             Check(rule, context, path, sink);
         Suppressions.Apply(context, sink);
         return (topology, manifest.Suppress.Select(static s => s.Rule!).ToEquatableArray());
-
-        IEnumerable<ManifestDiagnostic> Errors(ClusterTopology candidate)
-        {
-            var errors = new DiagnosticSink();
-            var trial = new RuleContext(candidate, manifest, paths, [.. failed], errors);
-            foreach (Rule rule in rules.Where(static r => r.Descriptor.Severity == RuleSeverity.Error))
-                Check(rule, trial, path, errors);
-            return errors.ToArray();
-        }
     }
 
     private static void Check(Rule rule, RuleContext context, string path, DiagnosticSink sink)

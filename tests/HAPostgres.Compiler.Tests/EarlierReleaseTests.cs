@@ -79,10 +79,13 @@ public class EarlierReleaseTests
 
     private static ClusterTopology Compile(string cluster)
     {
-        CompilationResult result = Samples.Compile(Read(cluster, "cluster.hapg.json"));
+        CompilationResult result = Samples.Compile(Read(cluster, ManifestOf(cluster)));
         Assert.DoesNotContain(result.Diagnostics, static d => d.Rule.Severity == RuleSeverity.Error);
         return result.Topology!;
     }
+
+    private static string ManifestOf(string cluster) =>
+        File.Exists(Path.Combine(s_releases, cluster, "updated.hapg.json")) ? "updated.hapg.json" : "cluster.hapg.json";
 
     private static string Read(string cluster, string file) => File.ReadAllText(Path.Combine(s_releases, cluster, file));
 

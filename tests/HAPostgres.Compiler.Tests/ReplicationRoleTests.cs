@@ -13,18 +13,12 @@ public class ReplicationRoleTests
     [InlineData("HAPG3090", Dedicated, "")]
     [InlineData("HAPG3090", "{ 'name': 'app', 'replication': true }", Slot)]
     public void Only_a_dedicated_role_with_a_declared_slot_has_no_warning(string rule, string roles, string slots) =>
-        Assert.Equal(rule, Rules(roles, slots, ""));
+        Assert.Equal(rule, Rules(roles, slots));
 
-    [Theory]
-    [InlineData("", Dedicated)]
-    [InlineData("HAPG0011", "'app'")]
-    public void The_suppression_that_earlier_releases_required_is_not_reported_as_unused(string rule, string roles) =>
-        Assert.Equal(rule, Rules(roles, Slot, "{ 'rule': 'HAPG3090', 'reason': 'Debezium' }"));
-
-    private static string Rules(string roles, string slots, string suppressions)
+    private static string Rules(string roles, string slots)
     {
         string settings =
-            $", 'backup': {{ 'repositories': [{{ 'host': 'c' }}] }}, 'patroni': {{ 'slots': [{slots}] }}, 'suppress': [{suppressions}], "
+            $", 'backup': {{ 'repositories': [{{ 'host': 'c' }}] }}, 'patroni': {{ 'slots': [{slots}] }}, "
             + $"'postgres': {{ 'roles': [{roles}], 'parameters': {{ 'wal_level': 'logical' }}, "
             + $"'databases': [{{ 'name': 'app', 'grants': [{(roles == Dedicated ? "'debezium'" : "")}] }}] }}";
         return string.Join(' ', BackupSamples.Compile(settings.Replace('\'', '"')).Diagnostics.Select(static d => d.Rule.Id));

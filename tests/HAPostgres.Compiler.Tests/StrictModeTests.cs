@@ -58,6 +58,7 @@ public class StrictModeTests
     [InlineData("HAPG2005")]
     [InlineData("HAPG2008")]
     [InlineData("HAPG3040")]
+    [InlineData("HAPG7104")]
     public void A_manifest_may_suppress_a_deleted_rule(string rule) =>
         Assert.Empty(
             Samples

@@ -9,27 +9,6 @@ public class SuppressionTests
 
     private const string Backup = "\"backup\": { \"repositories\": [{ \"host\": \"c\" }] }";
 
-    [Theory]
-    [InlineData("4GB", "")]
-    [InlineData("32GB", "HAPG0011")]
-    public void A_suppression_that_a_small_backup_host_required_is_not_reported_as_unused(string memory, string rule)
-    {
-        string manifest = $$"""
-            {
-              "name": "orders",
-              "hosts": [
-                { "name": "a", "memory": "32GB" }, { "name": "b", "memory": "32GB" }, { "name": "c", "memory": "32GB" },
-                { "name": "d", "memory": "{{memory}}" }
-              ],
-              "patroni": { "members": ["a", "b", "c"] },
-              "backup": { "repositories": [{ "host": "d" }] },
-              "suppress": [{ "rule": "HAPG7044", "reason": "d only stores backups" }]
-            }
-            """;
-
-        Assert.Equal(rule, string.Join(' ', Samples.Compile(manifest).Diagnostics.Select(static d => d.Rule.Id)));
-    }
-
     [Fact]
     public void A_suppression_takes_away_what_its_rule_found_and_nothing_else()
     {

@@ -85,8 +85,11 @@ public class EarlierReleaseTests
         Assert.Empty(PlanExample.Make(PlanExample.Desired(PlanExample.All), basis with { UnseenTopologies = ["t"] }).Blockers);
     }
 
-    private static ClusterTopology Wanted(string cluster) =>
-        ManifestCompiler.Compile(new ManifestFile("cluster.hapg.json", Read(cluster, "cluster.hapg.json"))).Topology!;
+    private static ClusterTopology Wanted(string cluster)
+    {
+        string file = File.Exists(Path.Combine(s_releases, cluster, "updated.hapg.json")) ? "updated.hapg.json" : "cluster.hapg.json";
+        return ManifestCompiler.Compile(new ManifestFile(file, Read(cluster, file))).Topology!;
+    }
 
     private static string Read(string cluster, string file) => File.ReadAllText(Path.Combine(s_releases, cluster, file));
 

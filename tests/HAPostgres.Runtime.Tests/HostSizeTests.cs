@@ -118,23 +118,56 @@ public class HostSizeTests
             Assert.Contains("backup.archiveQueue changes from 10GB to 50GB", plan, StringComparison.Ordinal);
             Assert.Contains("setting shared_buffers: 1280MB -> 5GB", plan, StringComparison.Ordinal);
 
-            // The changelog's procedure.
-            JsonNode manifest = JsonNode.Parse(cluster.Manifest)!;
-            foreach (Match note in Regex.Matches(plan, @"note: (\S+) changes from (\S+)"))
-                Set(note.Groups[1].Value, note.Groups[2].Value);
-            foreach (Match line in Regex.Matches(plan, @"setting (max_wal_size|max_slot_wal_keep_size): (\S+)"))
-                Set($"postgres.parameters.{line.Groups[1].Value}", line.Groups[2].Value);
-            string kept = await PlanAsync(cluster, manifest.ToJsonString());
+            string kept = await PlanAsync(cluster, WithDeployedSizes(cluster.Manifest, plan));
             Assert.DoesNotContain(" changes from ", kept, StringComparison.Ordinal);
             // The stored topology differs, because this test has changed the hosts' sizes.
             Assert.Matches(@"^\+ config orders_topology_", Assert.Single(kept.Split('\n'), static l => l is ['+' or '-' or '~', ..]));
+        });
 
-            void Set(string path, string value)
+    [Fact]
+    public void A_manifest_that_suppresses_HAPG7049_is_rejected_and_the_advice_keeps_the_sizes() =>
+        VirtualTime.Run(static async clock =>
+        {
+            // The simulated cluster has the sizes that release 0.4 deployed for this manifest.
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Read("updated.hapg.json"), "a", "b", "c", "d");
+            ClusterTopology stored = TopologyJson.Read(Read("topology.json"), known: null);
+            AssertSameSizes(stored, Compile(cluster.Manifest));
+
+            CompilationResult rejected = ManifestCompiler.Compile(new("cluster.hapg.json", Read("cluster.hapg.json")));
+            Assert.Equal(
+                ["HAPG0009", "HAPG7002"],
+                rejected.Diagnostics.Where(static d => d.Rule.Severity == RuleSeverity.Error).Select(static d => d.Rule.Id).Order()
+            );
+            Assert.Contains(rejected.Diagnostics, static d => d.Message.Contains("#keep-the-deployed-sizes", StringComparison.Ordinal));
+
+            JsonObject corrected = JsonNode.Parse(Read("cluster.hapg.json"))!.AsObject();
+            corrected.Remove("suppress");
+            ManifestEdit lower = rejected.Diagnostics.Single(static d => d.Rule.Id == "HAPG7002").Advice[0].Single();
+            Set(corrected, lower.Path, JsonNode.Parse(lower.Json!)!);
+            string plan = await PlanAsync(cluster, corrected.ToJsonString());
+            AssertSameSizes(stored, Compile(WithDeployedSizes(corrected.ToJsonString(), plan)));
+
+            CommandAnswer deploy = await cluster.RunAsync(DeployCommand.Definition, "--yes");
+            Assert.Contains("etcd.resources.limits.memory changes from 512MB to 2GB", deploy.Said, StringComparison.Ordinal);
+
+            static string Read(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "releases/86ee1f2b/smallest", file));
+
+            static void AssertSameSizes(ClusterTopology expected, ClusterTopology actual)
             {
-                string[] keys = path.Split('.');
-                keys[..^1].Aggregate(manifest, static (parent, key) => parent[key] ??= new JsonObject())[keys[^1]] =
-                    keys[^1] == "cpus" ? JsonNode.Parse(value) : value;
+                Assert.Equal(expected.Postgres.Parameters, actual.Postgres.Parameters);
+                Assert.Equal(Sizes(expected), Sizes(actual));
             }
+
+            static object[] Sizes(ClusterTopology t) =>
+                [
+                    t.Patroni.Resources,
+                    t.Patroni.SharedMemory,
+                    t.Etcd.Resources,
+                    t.PgBouncer.Resources,
+                    t.HAProxy.Resources,
+                    t.Backup!.Resources,
+                    t.Backup.ArchiveQueue,
+                ];
         });
 
     [Fact]
@@ -166,6 +199,26 @@ public class HostSizeTests
                   "patroni": { "members": ["a", "b", "c"] }, "pgbouncer": { "hosts": ["a", "b", "c"] },
                   "backup": { "repositories": [{ "host": "d" }] } }
                 """;
+    }
+
+    /// <summary>Follows "Keep the deployed sizes" in docs/sizing.md.</summary>
+    private static string WithDeployedSizes(string text, string plan)
+    {
+        JsonNode manifest = JsonNode.Parse(text)!;
+        foreach (Match note in Regex.Matches(plan, @"note: (\S+) changes from (\S+)"))
+        {
+            (string path, string value) = (note.Groups[1].Value, note.Groups[2].Value);
+            Set(manifest, path, path.EndsWith(".cpus", StringComparison.Ordinal) ? JsonNode.Parse(value)! : value);
+        }
+        foreach (Match line in Regex.Matches(plan, @"setting (max_wal_size|max_slot_wal_keep_size): (\S+)"))
+            Set(manifest, $"postgres.parameters.{line.Groups[1].Value}", line.Groups[2].Value);
+        return manifest.ToJsonString();
+    }
+
+    private static void Set(JsonNode manifest, string path, JsonNode value)
+    {
+        string[] keys = path.Split('.');
+        keys[..^1].Aggregate(manifest, static (parent, key) => parent[key] ??= new JsonObject())[keys[^1]] = value;
     }
 
     private static async Task<string> PlanAsync(InMemoryCluster cluster, string manifest)

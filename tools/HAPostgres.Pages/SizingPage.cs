@@ -26,7 +26,7 @@ internal static class SizingPage
 
             Each service is sized for the smallest host that runs it. All members get the same sizes, because any member can become the
             leader. By default, PgBouncer and HAProxy run on every host. The backup services share one size, and the service of a remote
-            repository can run on every host. If these sizes conflict with explicit ones, see [HAPG7049](rules/HAPG7049.md).
+            repository can run on every host.
 
             ## Host sizes
 
@@ -39,7 +39,17 @@ internal static class SizingPage
             other services. A host without `memory` or `cpus` causes no warning if its node is larger than assumed and
             `patroni.resources.limits` replaces the corresponding default.
 
-            `plan` lists each size that changes, with its old and new value.
+            ## Keep the deployed sizes
+
+            `plan` and `deploy` list each size that changes, with its old and new value. To keep the old values, do this before you deploy:
+
+            1. Build, and run `hapg plan`. If the new sizes conflict with an explicit size, first change that size as the error says.
+            2. For each note such as `patroni.resources.limits.memory changes from 5GB to 20GB`, set that setting to the first value.
+               Write CPUs as numbers, without quotes.
+            3. If the plan has a line such as `setting max_wal_size: 5GB -> 25GB` for `max_wal_size` or `max_slot_wal_keep_size`, set that
+               parameter to the first value in `postgres.parameters`. Restore any parameter that you changed in step 1. The other
+               parameters follow from these values.
+            4. Build, and run `hapg plan` again. It lists no changed size.
 
             ## Resource limits
 

@@ -181,7 +181,6 @@ public static class RuleCatalogue
         new ServiceMemoryRule(),
         new ProcessorShareRule(),
         new UnevenHostsRule(),
-        new SmallestHostSizesRule(),
         new ShortLogsRule(),
         new ReservedRoleRule(),
         new SecretInParameterRule(),

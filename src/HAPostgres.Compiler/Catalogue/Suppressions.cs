@@ -23,7 +23,10 @@ internal static class Suppressions
     ];
 
     /// <summary>Rules of earlier releases. A manifest may still suppress them, so their IDs must not be used again.</summary>
-    private static readonly string[] s_deleted = ["HAPG2005", "HAPG2008", "HAPG3040"];
+    private static readonly string[] s_deleted = ["HAPG2005", "HAPG2008", "HAPG3040", "HAPG7104"];
+
+    /// <summary>A deleted rule whose suppression selected smaller sizes. Ignoring that suppression would resize the cluster.</summary>
+    private const string SmallestHostSizes = "HAPG7049";
 
     /// <summary>To be called after all rules were checked.</summary>
     public static void Apply(RuleContext context, DiagnosticSink sink)
@@ -41,7 +44,17 @@ internal static class Suppressions
             string id = stated[i].Rule!;
             if (s_deleted.Contains(id))
                 continue;
-            if (RuleCatalogue.Find(id) is not RuleDescriptor rule)
+            if (id == SmallestHostSizes)
+                context.Report(
+                    Unknown,
+                    fix =>
+                        $"{id} was removed, so this entry no longer sizes all services for the cluster's smallest host. A deployment "
+                        + $"would resize the services. {fix.Remove($"suppress[{i}]", "Remove the entry")}, correct any other error, and "
+                        + "run 'plan', which lists each size that changes. To keep a deployed size, set it in the manifest "
+                        + "(docs/sizing.md#keep-the-deployed-sizes)",
+                    PathOf(i)
+                );
+            else if (RuleCatalogue.Find(id) is not RuleDescriptor rule)
                 context.Report(Unknown, fix => $"unknown rule {id}; {Meant(fix, i, spelling.Nearest(id))}", PathOf(i));
             else if (!rule.Suppressible)
                 context.Report(
@@ -52,7 +65,7 @@ internal static class Suppressions
                     PathOf(i)
                 );
             // The first suppression takes what there is. Other manifests and SQL files are checked later.
-            else if (!broken.Remove(id) && !s_checkedLater.Contains(id) && !WasNeeded(id, context.Topology))
+            else if (!broken.Remove(id) && !s_checkedLater.Contains(id))
                 unused.Add(i);
         }
         // With an error in the manifest, a rule may have reported nothing because it could not check.
@@ -67,25 +80,6 @@ internal static class Suppressions
                 PathOf(i)
             );
     }
-
-    /// <summary>Whether an earlier release may have required the suppression. A new warning could fail such a build.</summary>
-    private static bool WasNeeded(string id, ClusterTopology topology) =>
-        id switch
-        {
-            "HAPG3090" => topology.Postgres.Roles.Any(static r => r.Replication),
-            // All services were sized for the smallest host, even if that host had no member.
-            "HAPG3006"
-            or "HAPG7002"
-            or "HAPG7006"
-            or "HAPG7007"
-            or "HAPG7032"
-            or "HAPG7033"
-            or "HAPG7041"
-            or "HAPG7042"
-            or "HAPG7043"
-            or "HAPG7044" => !SizingChoice.HasEqualHosts(topology),
-            _ => false,
-        };
 
     private static string PathOf(int index) => FormattableString.Invariant($"suppress[{index}].rule");
 

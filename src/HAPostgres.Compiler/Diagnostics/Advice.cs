@@ -100,15 +100,6 @@ internal sealed class Advice(Func<string, string> written)
     /// <param name="words">The text for the message, such as "Remove the parameter".</param>
     public string Remove(string path, string words) => Record(new(written(path), null), words);
 
-    /// <summary>Repeats another diagnostic's message, with its advice.</summary>
-    public string Quote(ManifestDiagnostic other)
-    {
-        _alternatives.AddRange(other.Advice.Select(static edits => edits.ToList()));
-        Options = other.Options;
-        Choice = other.Choice;
-        return other.Message;
-    }
-
     /// <summary>Corrects the last name of a path.</summary>
     public string Rename(string path, string name) => Record(new(written(path), null) { NewName = name }, name);
 

@@ -13,7 +13,6 @@ internal static class ProjectRuleList
         new SharedNetworkRule(),
         new SharedSubnetRule(),
         new SharedHostMemoryRule(),
-        new SharedDefaultLimitsRule(),
         new SharedSecretRule(),
         new StandbyDiffersRule(),
         new StandbyLimitsRule(),

@@ -1,5 +1,3 @@
-using HAPostgres.Resolving;
-
 namespace HAPostgres.Projects;
 
 internal sealed class SharedHostMemoryRule : ProjectRule
@@ -11,44 +9,6 @@ internal sealed class SharedHostMemoryRule : ProjectRule
         };
 
     public override IEnumerable<Conflict> Check(IReadOnlyList<ProjectManifest> manifests)
-    {
-        // Manifests that fit with the default limits of earlier releases must still build. SharedDefaultLimitsRule reports them.
-        HashSet<string> errors = [.. Excess(Descriptor, manifests, ForSmallestHost).Select(static c => c.Second.Path)];
-        return Excess(Descriptor, manifests, static t => t).Where(c => errors.Contains(c.Second.Path));
-    }
-
-    /// <summary>Replaces each default memory limit with the one for the cluster's smallest host.</summary>
-    private static ClusterTopology ForSmallestHost(ClusterTopology topology)
-    {
-        HostSizes all = new(topology.Hosts);
-        var (patroni, etcd, pool, proxy) = (topology.Patroni, topology.Etcd, topology.PgBouncer, topology.HAProxy);
-        return topology with
-        {
-            Patroni = patroni with
-            {
-                Resources = Lower(patroni.Resources, patroni.Members.Select(static m => m.Host), static s => s.Patroni(new())),
-            },
-            Etcd = etcd with { Resources = Lower(etcd.Resources, etcd.Members.Select(static m => m.Host), static s => s.Etcd(new())) },
-            PgBouncer = pool with { Resources = Lower(pool.Resources, pool.Hosts, static s => s.PgBouncer(new())) },
-            HAProxy = proxy with { Resources = Lower(proxy.Resources, proxy.Hosts, static s => s.HAProxy(new())) },
-            Backup = topology.Backup is { } backup
-                ? backup with
-                {
-                    Resources = Lower(backup.Resources, backup.Repositories.Select(static r => r.Host), static s => s.Backup(new())),
-                }
-                : null,
-        };
-
-        ResourceTopology Lower(ResourceTopology resources, IEnumerable<string?> hosts, Func<HostSizes, ResourceTopology> derive) =>
-            resources.MemoryLimit == derive(all.On(hosts)).MemoryLimit ? derive(all) : resources;
-    }
-
-    /// <param name="sized">Returns the topology whose limits are added up.</param>
-    public static IEnumerable<Conflict> Excess(
-        RuleDescriptor rule,
-        IReadOnlyList<ProjectManifest> manifests,
-        Func<ClusterTopology, ClusterTopology> sized
-    )
     {
         var hosts = manifests
             .SelectMany(static m => m.Topology.Hosts.Select((host, i) => (Manifest: m, Host: host, Index: i)))
@@ -76,7 +36,7 @@ internal sealed class SharedHostMemoryRule : ProjectRule
                 if (fits || manifest.Path == first.Path || !reported.Add((first.Path, manifest.Path)))
                     continue;
                 yield return new Conflict(
-                    rule,
+                    Descriptor,
                     $"memory limits on \"{host.Key.Name}\" add up to {string.Join(" + ", parts)} = {sum}, but the host has "
                         + $"{memory}. Under load, the kernel's OOM killer can terminate a service. Lower the limits. If the clusters "
                         + "run in separate swarms, give them different \"swarm\" values",
@@ -91,7 +51,7 @@ internal sealed class SharedHostMemoryRule : ProjectRule
         ByteSize LimitsOn(ProjectManifest manifest, string host)
         {
             if (!placed.TryGetValue(manifest.Path, out ILookup<string, PlacedService>? byHost))
-                placed.Add(manifest.Path, byHost = sized(manifest.Topology).PlacedByHost());
+                placed.Add(manifest.Path, byHost = manifest.Topology.PlacedByHost());
             return byHost[host].Aggregate(default(ByteSize), static (sum, service) => sum + service.Resources.MemoryLimit);
         }
     }

@@ -9,11 +9,7 @@ internal static class Resolver
     /// <summary>What the cluster's own programs open at once from an operator's machine, and some more.</summary>
     public const int MinPerSource = 8;
 
-    /// <summary>The sizes of a service that runs on these hosts.</summary>
-    private delegate HostSizes SizesOn(IEnumerable<string?> hosts);
-
-    /// <param name="forSmallestHost">Whether all services are sized for the smallest host, including those that do not run on it.</param>
-    public static ClusterTopology Resolve(Manifest manifest, bool forSmallestHost = false)
+    public static ClusterTopology Resolve(Manifest manifest)
     {
         string name = manifest.Name!;
         EquatableArray<HostTopology> hosts = manifest
@@ -28,15 +24,14 @@ internal static class Resolver
             .ToEquatableArray();
         // A host that is listed twice is a mistake of its own, not one of every member on it.
         IReadOnlyList<string> hostNames = [.. hosts.GroupBy(static h => ServiceNames.PartOf(h.Name)).Select(static g => g.First().Name)];
-        HostSizes all = new(hosts);
-        SizesOn sizes = forSmallestHost ? _ => all : all.On;
+        HostSizes sizes = new(hosts);
         EquatableArray<PatroniMember> members = PatroniMembers(manifest.Patroni, hostNames);
-        HostSizes memberSizes = sizes(members.Select(static m => m.Host));
+        HostSizes memberSizes = sizes.On(members.Select(static m => m.Host));
 
         EquatableArray<RoleTopology> roles = RolesAndDatabases.Roles(manifest);
         EquatableArray<DatabaseTopology> databases = RolesAndDatabases.Databases(manifest.Postgres, roles);
         BackupTopology? backup = Backup(manifest, sizes, memberSizes.Disk);
-        StandbyTopology? standby = Standby(manifest.StandbyOf, all);
+        StandbyTopology? standby = Standby(manifest.StandbyOf, sizes);
         MonitoringTopology? monitoring = Monitoring(manifest);
         PgBouncerTopology pool = PgBouncer(manifest, hostNames, databases, sizes);
         ResourceTopology patroniResources = memberSizes.Patroni(manifest.Patroni.Resources);
@@ -224,7 +219,7 @@ internal static class Resolver
         };
     }
 
-    private static EtcdTopology Etcd(Manifest manifest, IReadOnlyList<string> hosts, SizesOn sizes)
+    private static EtcdTopology Etcd(Manifest manifest, IReadOnlyList<string> hosts, HostSizes sizes)
     {
         EtcdSettings etcd = manifest.Etcd;
         IReadOnlyList<EtcdMemberSettings> members = etcd.Members
@@ -251,7 +246,7 @@ internal static class Resolver
             HeartbeatInterval = etcd.HeartbeatInterval,
             ElectionTimeout = etcd.ElectionTimeout,
             QuotaBackend = etcd.QuotaBackend,
-            Resources = sizes(members.Select(static m => m.Host)).Etcd(etcd.Resources),
+            Resources = sizes.On(members.Select(static m => m.Host)).Etcd(etcd.Resources),
         };
     }
 
@@ -259,7 +254,7 @@ internal static class Resolver
         Manifest manifest,
         IReadOnlyList<string> hosts,
         EquatableArray<DatabaseTopology> databases,
-        SizesOn sizes
+        HostSizes sizes
     )
     {
         PgBouncerSettings pool = manifest.PgBouncer;
@@ -293,11 +288,11 @@ internal static class Resolver
             ServerLoginRetry = pool.ServerLoginRetry,
             QueryWaitTimeout = pool.QueryWaitTimeout,
             AuthUser = "pgbouncer",
-            Resources = sizes(pool.Hosts ?? hosts).PgBouncer(pool.Resources),
+            Resources = sizes.On(pool.Hosts ?? hosts).PgBouncer(pool.Resources),
         };
     }
 
-    private static HAProxyTopology HAProxy(Manifest manifest, IReadOnlyList<string> hosts, SizesOn sizes, ConnectionBudget budget)
+    private static HAProxyTopology HAProxy(Manifest manifest, IReadOnlyList<string> hosts, HostSizes sizes, ConnectionBudget budget)
     {
         HAProxySettings proxy = manifest.HAProxy;
         int direct = proxy.MaxDirectConnections ?? Math.Min(budget.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
@@ -325,12 +320,12 @@ internal static class Resolver
             CheckInterval = proxy.CheckInterval,
             Fall = proxy.Fall,
             Rise = proxy.Rise,
-            Resources = sizes(proxy.Hosts ?? hosts).HAProxy(proxy.Resources),
+            Resources = sizes.On(proxy.Hosts ?? hosts).HAProxy(proxy.Resources),
         };
     }
 
     /// <param name="disk">The smallest disk of the members, which queue the WAL.</param>
-    private static BackupTopology? Backup(Manifest manifest, SizesOn sizes, ByteSize? disk)
+    private static BackupTopology? Backup(Manifest manifest, HostSizes sizes, ByteSize? disk)
     {
         BackupSettings backup = manifest.Backup;
         if (backup.Repositories is not { Count: > 0 } repositories)
@@ -348,7 +343,7 @@ internal static class Resolver
             Encrypted = backup.Encrypted,
             ArchiveQueue = backup.ArchiveQueue
                 ?? (disk is ByteSize size ? HostSizes.AtLeast(size / 10, ByteSize.FromGigabytes(1)) : ByteSize.FromGigabytes(10)),
-            Resources = sizes(repositories.Select(static r => r.Host)).Backup(backup.Resources),
+            Resources = sizes.On(repositories.Select(static r => r.Host)).Backup(backup.Resources),
         };
     }
 

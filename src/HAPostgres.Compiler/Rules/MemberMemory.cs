@@ -24,8 +24,9 @@ internal sealed record MemberMemory(ByteSize Limit, ByteSize Expected, bool IsWr
     /// <summary>Whether it is above by more than a tenth. Such sums are estimates.</summary>
     public bool IsExceededBy(ByteSize size) => size.Bytes > Expected.Bytes / 10 * 11;
 
-    public static MemberMemory Of(ClusterTopology topology, Manifest manifest, HostSizes sizes)
+    public static MemberMemory Of(ClusterTopology topology, Manifest manifest)
     {
+        HostSizes sizes = HostSizes.OfMembers(topology);
         ByteSize limit = topology.Patroni.Resources.MemoryLimit;
         bool written = manifest.Patroni.Resources.Limits.Memory is not null;
         return new(limit, written ? limit : sizes.Memory, written, sizes.Hosts.Any(static h => h.Memory is null));

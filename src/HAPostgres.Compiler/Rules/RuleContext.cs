@@ -1,5 +1,4 @@
 using HAPostgres.Manifests;
-using HAPostgres.Resolving;
 
 namespace HAPostgres.Rules;
 
@@ -65,11 +64,7 @@ internal sealed class RuleContext(
     public bool States(string path) => Session?.PathOf(path) is not null || paths.Holds(path);
 
     /// <summary>Worked out once for all rules that ask.</summary>
-    public MemberMemory Memory =>
-        _memory ??= MemberMemory.Of(Topology, Manifest, SizingConflict is null ? HostSizes.OfMembers(Topology) : new(Topology.Hosts));
-
-    /// <summary>The error because of which all services are sized for the smallest host; null if each is sized for its hosts.</summary>
-    public ManifestDiagnostic? SizingConflict { get; init; }
+    public MemberMemory Memory => _memory ??= MemberMemory.Of(Topology, Manifest);
 
     /// <summary>What PostgreSQL allocates when it starts; worked out once for all rules that ask.</summary>
     public IReadOnlyList<MemoryTerm> SharedMemory => _sharedMemory ??= Rules.SharedMemory.Parts(Topology.Postgres);
