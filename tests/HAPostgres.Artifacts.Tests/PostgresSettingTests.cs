@@ -18,6 +18,7 @@ public class PostgresSettingTests
                 "local replication replicator scram-sha-256",
                 "hostssl replication replicator samenet scram-sha-256 clientcert=verify-ca",
                 "hostssl all postgres,replicator,rewind samenet scram-sha-256 clientcert=verify-ca",
+                "hostnossl all postgres,replicator,rewind samenet reject",
                 "local all postgres,rewind,hapostgres,pgbouncer scram-sha-256",
                 "hostssl all hapostgres,pgbouncer samenet scram-sha-256",
                 "hostssl payroll all samenet reject",
@@ -32,20 +33,15 @@ public class PostgresSettingTests
     public void Without_lines_of_the_manifest_everybody_else_comes_in_by_one_line() =>
         Assert.Equal(6, Example.Yaml("patroni/bootstrap.yml").Scalars("bootstrap/dcs/postgresql/pg_hba").Length);
 
-    [Fact]
-    public void Where_the_pools_way_is_plain_the_roles_that_need_a_certificate_are_refused_on_it()
+    [Theory]
+    [InlineData(15)]
+    [InlineData(16)]
+    [InlineData(17)]
+    public void Every_version_requires_TLS(int version)
     {
-        ClusterTopology topology = Example.Compile("""{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "version": 15 } }""");
+        ClusterTopology topology = Example.Topology with { Postgres = Example.Topology.Postgres with { Version = version } };
 
-        Assert.Equal(
-            [
-                "hostssl all postgres,replicator,rewind samenet scram-sha-256 clientcert=verify-ca",
-                "hostnossl all postgres,replicator,rewind samenet reject",
-                "local all all scram-sha-256",
-                "host all all samenet scram-sha-256",
-            ],
-            Example.Yaml("patroni/bootstrap.yml", topology).Scalars("bootstrap/dcs/postgresql/pg_hba")[^4..]
-        );
+        Assert.All(Patroni.HostAccess.Lines(topology), static line => Assert.Matches("^(local|hostssl) ", line));
     }
 
     [Theory]

@@ -5,13 +5,23 @@ namespace HAPostgres;
 /// <summary>Borders of the rules about pg_hba, extensions and limits of roles.</summary>
 public class PostgresSettingTests
 {
+    [Fact]
+    public void A_line_without_TLS_is_reported_for_PostgreSQL_15()
+    {
+        CompilationResult result = Samples.Compile(
+            """{ "name": "orders", "hosts": ["a"], "postgres": { "version": 15, "hba": ["host all app samenet scram-sha-256"] } }"""
+        );
+
+        Assert.Contains(result.Diagnostics, static d => d.Rule.Id == "HAPG8022");
+    }
+
     [Theory]
     [InlineData("\"hba\": [\"hostssl payroll all samenet reject\", \"hostssl all analyst samenet scram-sha-256 clientcert=verify-full\"]")]
     [InlineData("\"hba\": [\"local all all peer map=staff\"]")]
     [InlineData("\"hba\": [\"local all reporting trust\"]")]
     [InlineData("\"hba\": [\"hostssl all \\\"all\\\" samenet reject\"]")]
     [InlineData("\"hba\": [\"hostnossl all all all reject\"]")]
-    [InlineData("\"version\": 15, \"hba\": [\"host all reporting samenet scram-sha-256\"]")]
+    [InlineData("\"version\": 15, \"hba\": [\"hostssl all reporting samenet scram-sha-256\"]")]
     [InlineData("\"databases\": [{ \"name\": \"x\", \"extensions\": [\"pg_stat_statements\", \"pg_trgm\"] }]")]
     [InlineData("\"roles\": [{ \"name\": \"x\", \"connectionLimit\": 187 }]")]
     [InlineData("\"parameters\": { \"ssl_max_protocol_version\": \"TLSv1.2\" }")]

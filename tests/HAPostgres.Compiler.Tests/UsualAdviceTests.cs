@@ -90,7 +90,7 @@ public class UsualAdviceTests
         );
 
     [Theory]
-    [InlineData("\"host app app all scram-sha-256\", \"host all all 0.0.0.0/0 reject\", \"host all all ::/0 reject\"")]
+    [InlineData("\"hostssl app app all scram-sha-256\", \"host all all 0.0.0.0/0 reject\", \"host all all ::/0 reject\"")]
     [InlineData("\"host all all samenet md5\", \"hostssl all all all cert\"")]
     [InlineData("\"host shop app 172.16.0.0/12 md5\", \"host shop app 10.0.0.0/8 scram-sha-256\"")]
     [InlineData("\"host all postgres 127.0.0.1/32 trust\", \"host shop postgres 127.0.0.1/32 md5\"")]

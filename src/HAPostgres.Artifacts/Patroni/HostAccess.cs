@@ -15,12 +15,9 @@ internal static class HostAccess
     public static IReadOnlyList<string> Lines(ClusterTopology topology)
     {
         PostgresTopology postgres = topology.Postgres;
-        // Poolers of an earlier release reach PostgreSQL 15 without TLS, until `deploy` has updated them.
-        bool plain = postgres.Version < 17;
-        string remote = plain ? "host" : "hostssl";
         string[] certified = [postgres.Superuser, postgres.ReplicationUser, postgres.RewindUser];
         string certifiedRoles = string.Join(",", certified);
-        // The manifest's lines must not lock out the cluster's own roles.
+        // The manifest's lines must neither lock out the cluster's own roles nor admit them without their certificate.
         bool stated = postgres.Hba.Count > 0;
         return
         [
@@ -29,12 +26,12 @@ internal static class HostAccess
             $"local replication {postgres.ReplicationUser} scram-sha-256",
             $"hostssl replication {postgres.ReplicationUser} samenet {WithCertificate}",
             $"hostssl all {certifiedRoles} samenet {WithCertificate}",
-            .. Where(plain, $"hostnossl all {certifiedRoles} samenet reject"),
+            .. Where(stated, $"hostnossl all {certifiedRoles} samenet reject"),
             .. Where(stated, $"local all {string.Join(",", topology.OwnRoles)} scram-sha-256"),
-            .. Where(stated, $"{remote} all {string.Join(",", topology.OwnRoles.Except(certified))} samenet scram-sha-256"),
+            .. Where(stated, $"hostssl all {string.Join(",", topology.OwnRoles.Except(certified))} samenet scram-sha-256"),
             .. postgres.Hba,
             "local all all scram-sha-256",
-            $"{remote} all all samenet scram-sha-256",
+            "hostssl all all samenet scram-sha-256",
         ];
     }
 

@@ -36,7 +36,7 @@ internal static class CertificateLogins
             $"hostssl all,replication {roles} samenet trust clientcert=verify-ca",
             // Sockets are open to the member's own container alone.
             $"local all,replication {roles},{postgres.MonitorUser} trust",
-            $"host all {SecondLookupRole} samenet scram-sha-256",
+            $"hostssl all {SecondLookupRole} samenet scram-sha-256",
         ];
     }
 }

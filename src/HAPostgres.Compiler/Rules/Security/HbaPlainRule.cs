@@ -10,9 +10,6 @@ internal sealed class HbaPlainRule : Rule
 
     public override void Check(RuleContext context)
     {
-        // Before 17 the cluster's own lines do so too (HostAccess).
-        if (context.Topology.Postgres.Version < 17)
-            return;
         (string Path, HbaLine Line)[] lines =
         [
             .. HbaLines
