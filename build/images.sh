@@ -61,7 +61,7 @@ for what in "${@:-17}"; do
     npm ci --prefix "$here/../tests/lab/azurite" --engine-strict --ignore-scripts --no-audit --no-fund --loglevel=error
     docker build --quiet --tag hapostgres/test-azurite "$here/../tests/lab/azurite"
   elif [[ $what == hand-written ]]; then
-    for part in patroni etcd pgbouncer; do
+    for part in patroni etcd pgbouncer haproxy; do
       tar --create -C "$here/../tests/lab/hand-written" . -C "$here/../images/patroni/patches" fetch-patroni.sh |
         docker build --quiet --network host --build-arg "TAG=$latest" --target "$part" \
           --tag "127.0.0.1:1/hapostgres/test-hand-written-$part:1" -

@@ -41,7 +41,6 @@ internal static class TemplateModel
             ["first_byte"] = Duration.FromSeconds(3),
             ["login_timeout"] = LoginTimeout(topology),
             ["tls_ciphers"] = TlsCiphers.Text,
-            ["socket_path"] = ProxySocket.Path,
             ["socket_directory"] = ProxySocket.Directory,
             ["replicas_socket_path"] = ProxySocket.ReplicasPath,
             ["replicas_socket_port"] = ProxySocket.ReplicasPort,

@@ -74,7 +74,7 @@ public class BorderTests
                 """ "pgbouncer": { "maxConnectionsPerSource": 9999 } """,
                 """ "pgbouncer": { "maxConnectionsPerSource": 10000 } """
             },
-            { "HAPG5001", Proxied(50), Proxied(48) },
+            { "HAPG5001", Proxied(98), Proxied(97) },
             { "HAPG5004", """ "haproxy": { "checkInterval": "667ms" } """, """ "haproxy": { "checkInterval": "666ms" } """ },
             {
                 "HAPG5004",
@@ -412,7 +412,7 @@ public class BorderTests
         Third($$""" "replicateFrom": "{{source}}" """, """, "synchronousMode": "off" """) + """, "objectives": { "dataLoss": "some" } """;
 
     private static string Proxied(int connections) =>
-        $$""" "pgbouncer": { "defaultPoolSize": 20 }, "haproxy": { "maxConnections": {{connections}} } """;
+        $$""" "pgbouncer": { "defaultPoolSize": 20, "readPools": true }, "haproxy": { "maxConnections": {{connections}} } """;
 
     private static string Clients(int count) =>
         $$""" "pgbouncer": { "maxClientConnections": {{count}}, "resources": { "limits": { "memory": "256MB" } } } """;

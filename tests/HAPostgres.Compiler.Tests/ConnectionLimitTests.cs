@@ -48,6 +48,10 @@ public class ConnectionLimitTests
     }
 
     [Fact]
+    public void A_pooler_without_read_pools_needs_no_connections_of_the_proxy() =>
+        Assert.Equal(10, Compile(""" "haproxy": { "maxConnections": 20 } """).HAProxy.PoolConnections);
+
+    [Fact]
     public void The_reserve_makes_no_manifest_invalid_that_was_valid_without_it() =>
         Assert.Equal(
             "2",

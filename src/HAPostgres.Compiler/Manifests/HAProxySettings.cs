@@ -51,7 +51,7 @@ internal sealed class HAProxySettings
 
     [Setting(
         "The maximum number of connections per proxy. primaryPort and replicasPort each get a quarter. The other half is reserved for "
-            + "the pooler on the same host: for its read pools, and for all traffic of a previous release's pooler during an update.",
+            + "the read pools of the pooler on the same host.",
         Default = "10000",
         Min = "4",
         Max = "1000000"

@@ -55,7 +55,7 @@ internal static class PgBouncerTool
                 {{script}}
                 """,
                 "-c unix_socket_directories=/tmp,/exchange",
-                ProxySocket.Port
+                ProxySocket.ReplicasPort
             );
             (_, string log) = await ToolImage.Docker("logs", pooler.Trim());
             return answer + log;
@@ -74,7 +74,7 @@ internal static class PgBouncerTool
             .Text("pgbouncer/pgbouncer.ini", topology)
             .Replace(
                 $"host={PgBouncerService.LeaderName(topology)} port={topology.Postgres.Port} ",
-                $"host={ProxySocket.Directory} port={ProxySocket.Port} ",
+                $"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort} ",
                 StringComparison.Ordinal
             );
         files["/run/secrets/pgbouncer_password"] = "secret";

@@ -26,3 +26,10 @@ COPY pgbouncer.sh /usr/local/bin/entrypoint
 RUN printf '#!/bin/bash\n: </dev/tcp/127.0.0.1/6432\n' >/usr/local/bin/healthcheck \
  && chmod 0755 /usr/local/bin/entrypoint
 USER 999:999
+
+FROM hapostgres/haproxy:${TAG} AS haproxy
+USER root
+RUN mv /usr/local/bin/entrypoint /usr/local/bin/product-entrypoint
+COPY haproxy.sh /usr/local/bin/entrypoint
+RUN chmod 0755 /usr/local/bin/entrypoint
+USER 999:999

@@ -24,7 +24,7 @@ internal static class HandWritten
     /// <summary>Edits of the example's manifest. Both stacks have the same settings.</summary>
     public static (string Text, string Instead)[] Settings { get; } =
     [
-        .. ((string[])["patroni", "etcd", "pgbouncer"]).Select(static service =>
+        .. ((string[])["patroni", "etcd", "pgbouncer", "haproxy"]).Select(static service =>
             ($"\n  \"{service}\": {{\n", $"\n  \"{service}\": {{ \"image\": \"127.0.0.1:1/hapostgres/test-hand-written-{service}:1\",\n")
         ),
         // Only the default image has these by default.

@@ -9,14 +9,14 @@ internal sealed class ProxyConnectionsRule : Rule
     {
         HAProxyTopology proxy = context.Topology.HAProxy;
         int opened = context.Topology.PgBouncer.ServerConnections;
-        if (proxy.PoolConnections < opened)
+        if (context.Topology.PgBouncer.ReadPools && proxy.PoolConnections < opened)
         {
             context.Report(
                 Descriptor,
                 fix =>
-                    $"HAProxy reserves half of maxConnections {proxy.MaxConnections} for PgBouncer, but PgBouncer on the same host "
-                    + $"can open {opened} server connections. Set maxConnections to {fix.Set("haproxy.maxConnections", 2L * opened)} "
-                    + "or more",
+                    $"HAProxy reserves half of maxConnections {proxy.MaxConnections} for the read pools, but PgBouncer on the same "
+                    + $"host can open {opened} server connections. Set maxConnections to "
+                    + $"{fix.Set("haproxy.maxConnections", 2L * opened)} or more",
                 "haproxy.maxConnections"
             );
         }
