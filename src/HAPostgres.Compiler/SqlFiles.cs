@@ -36,10 +36,10 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
                     new ManifestPaths(root.Value).Diagnose(BuildRules.SqlFile, $"{file} of the database {database} {fault}", setting)
                 );
             else if (SqlEncoding.FirstInvalid(text) is int at)
-                found.Add(new(BuildRules.SqlFile, FileEncoding.InvalidMessage, new SourceSpan(new(path, text), at, at + 1).ToLocation()));
+                found.Add(new(BuildRules.SqlFile, SourceText.ReplacementMessage, new SourceSpan(new(path, text), at, at + 1).ToLocation()));
             else
                 // Every database encoding has a question mark, so the server accepts the comment.
-                scripts[file] = new(new(path, text.Replace(FileEncoding.Invalid, '?')));
+                scripts[file] = new(new(path, text.Replace(SourceText.Replacement, '?')));
         }
         // Several databases can list the same file.
         ILookup<RuleSeverity, ManifestDiagnostic> bySeverity = found
@@ -65,7 +65,7 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
             if (new FileInfo(path) is { Exists: true, Length: >= Limit and long size })
                 return TooLarge(size);
             // The same on every machine, however git checks it out.
-            text = FileEncoding.Decode(File.ReadAllBytes(path)).Replace("\r\n", "\n");
+            text = File.ReadAllText(path).TrimStart('\uFEFF').Replace("\r\n", "\n");
             return text.Trim().Length == 0 ? "is empty. Add SQL statements, or remove the file from the manifest"
                 : text is ['\0', ..] or [_, '\0', ..] ? "is in UTF-16 without a byte order mark. Save it as UTF-8"
                 : Encoding.UTF8.GetByteCount(text) is >= Limit and int converted ? TooLarge(converted)

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using HAPostgres.Json;
@@ -60,7 +61,7 @@ public class JsonDifferentialTests
         byte[] file = [(byte)'"', .. bytes.Select(static b => (byte)b), (byte)'"'];
 
         Assert.ThrowsAny<Exception>(() => Values(JsonDocument.Parse(file, s_options).RootElement));
-        Assert.Null(JsonReader.Read(new SourceText("x", FileEncoding.Decode(file)), new DiagnosticSink()));
+        Assert.Null(JsonReader.Read(new SourceText("x", Encoding.UTF8.GetString(file)), new DiagnosticSink()));
     }
 
     private static void Compare(IReadOnlyList<string> documents, int atLeast)

@@ -7,7 +7,7 @@ namespace HAPostgres;
 public sealed class SavedFileTests : IDisposable
 {
     private const string Start = $$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{Samples.NoBackup}},""";
-    private const string Umlaut = Start + "\n\"postgres\": { \"parameters\": { \"app.city\": \"München\uFFFD\" } } }";
+    private const string Umlaut = Start + "\n\"postgres\": { \"parameters\": { \"app.city\": \"München\" } } }";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("hapostgres-").FullName;
 
@@ -24,13 +24,28 @@ public sealed class SavedFileTests : IDisposable
     [Theory]
     [InlineData("utf-8")]
     [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
     [InlineData("utf-32BE")]
     public void A_byte_order_mark_selects_the_encoding(string encoding)
     {
         CompilationResult result = ManifestCompiler.Compile(ManifestFile.Read(Save("a.json", Umlaut, encoding)));
 
-        Assert.Equal("München\uFFFD", result.Topology!.Postgres.FindParameter("app.city")!.Value);
-        Assert.Equal("SELECT 'ü\uFFFD';", ReadSql("SELECT 'ü\uFFFD';", encoding).Texts["a.sql"]);
+        Assert.Equal("München", result.Topology!.Postgres.FindParameter("app.city")!.Value);
+        Assert.Equal("SELECT 'ü';", ReadSql("SELECT 'ü';", encoding).Texts["a.sql"]);
+    }
+
+    [Fact]
+    public void A_replacement_character_in_a_value_must_be_escaped()
+    {
+        AssertRejected(ManifestFile.Read(Save("a.json", Umlaut.Replace('ü', '\uFFFD'), "utf-8")), "(2,45)", @"write \\ufffd");
+        Assert.Matches("U.FFFD", Assert.Single(ReadSql("SELECT '\uFFFD';", "utf-8").Errors).Message);
+
+        ClusterTopology escaped = Samples.Compile(Umlaut.Replace("ü", "\\ufffd", StringComparison.Ordinal)).Topology!;
+
+        Assert.Equal("M\uFFFDnchen", TopologyJson.Read(TopologyJson.Write(escaped), null).Postgres.FindParameter("app.city")!.Value);
+        Assert.Equal("\"\\ufffd\"", ManifestEdit.ToJson("\uFFFD"));
+        Assert.Empty(ReadSql(@"SELECT U&'\FFFD';", "utf-8").Errors);
     }
 
     [Fact]

@@ -4,23 +4,19 @@ using Xunit;
 
 namespace HAPostgres.Generator;
 
-/// <summary>If a file is not valid UTF-8, Roslyn falls back to a code page or to UTF-8 with replacement characters.</summary>
+/// <summary>The generator uses the text that Roslyn has decoded.</summary>
 public class EncodingTests
 {
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Invalid_bytes_are_an_error_only_in_a_value(bool codePage)
+    [Fact]
+    public void Invalid_bytes_are_an_error_only_in_a_value()
     {
-        Encoding fallback = codePage ? Encoding.Latin1 : new UTF8Encoding();
-
-        Diagnostic error = Assert.Single(Run([0xFC], fallback).Diagnostics);
+        Diagnostic error = Assert.Single(Run([0xFC]).Diagnostics);
 
         Assert.Equal(("HAPG0001", new(2, 1)), (error.Id, error.Location.GetLineSpan().StartLinePosition));
-        Assert.DoesNotContain(Run([.. "ü"u8], fallback).Diagnostics, static d => d.Severity == DiagnosticSeverity.Error);
+        Assert.DoesNotContain(Run([.. "ü"u8]).Diagnostics, static d => d.Severity == DiagnosticSeverity.Error);
     }
 
-    private static GeneratorRunResult Run(byte[] value, Encoding encoding)
+    private static GeneratorRunResult Run(byte[] value)
     {
         byte[] content =
         [
@@ -30,6 +26,6 @@ public class EncodingTests
             .. value,
             .. "\" }] }"u8,
         ];
-        return new Project().With("/repo/cluster.hapg.json", encoding.GetString(content), encoding: encoding).Run();
+        return new Project().With("/repo/cluster.hapg.json", Encoding.UTF8.GetString(content)).Run();
     }
 }

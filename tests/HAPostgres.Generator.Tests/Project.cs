@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using System.Text;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -28,9 +27,9 @@ internal sealed class Project
 
     public ImmutableArray<Diagnostic> Diagnostics { get; private set; } = [];
 
-    public Project With(string path, string? text, string role = "Manifest", string overlay = "", Encoding? encoding = null)
+    public Project With(string path, string? text, string role = "Manifest", string overlay = "")
     {
-        File file = new(path, text, encoding);
+        File file = new(path, text);
         _metadata[file] = new()
         {
             ["build_metadata.AdditionalFiles.HAPostgresRole"] = role,
@@ -64,12 +63,11 @@ internal sealed class Project
         return Assert.Single(_driver.GetRunResult().Results);
     }
 
-    private sealed class File(string path, string? text, Encoding? encoding) : AdditionalText
+    private sealed class File(string path, string? text) : AdditionalText
     {
         public override string Path => path;
 
-        public override SourceText? GetText(CancellationToken cancellationToken = default) =>
-            text is null ? null : SourceText.From(text, encoding);
+        public override SourceText? GetText(CancellationToken cancellationToken = default) => text is null ? null : SourceText.From(text);
     }
 
     private sealed class Options(Dictionary<AdditionalText, Dictionary<string, string>> files, string rootNamespace)

@@ -34,7 +34,8 @@ public sealed class EnvFileTests : IDisposable
     [InlineData("A=\"x\"#y\"", "x\"#y")]
     [InlineData("A='x\nB_PASSWORD=y'", "'x")]
     [InlineData("A=y\nA=x\nexport A=y\nA: z", "x")]
-    [InlineData("A=\uFFFDÅà", "\uFFFDÅà")]
+    [InlineData("A=Åà", "Åà")]
+    [InlineData("A=\n\uFEFFA=x", "x")]
     [InlineData("HAPOSTGRES_IMPORT_PASSWORD=we are #1", "we are #1")]
     [InlineData("HAPOSTGRES_IMPORT_PASSWORD='a' #b'", "a' #b")]
     public void A_password_of_a_previous_release_keeps_its_value(string text, string value) =>
@@ -62,6 +63,7 @@ public sealed class EnvFileTests : IDisposable
     [InlineData("utf-16")]
     [InlineData("utf-16BE")]
     [InlineData("utf-32")]
+    [InlineData("utf-32BE")]
     public void A_file_with_a_byte_order_mark_can_be_edited(string encoding)
     {
         Read("A=grün", Encoding.GetEncoding(encoding)).Complete(["A", "B"]);
@@ -77,6 +79,29 @@ public sealed class EnvFileTests : IDisposable
         env.Set(new Dictionary<string, string?> { ["A"] = "x", ["B"] = null });
 
         Assert.Equal("# für\r\n# grün #3\r\nexport A=x\r\n\r\nC = '3'\r\n", File.ReadAllText(_path, Encoding.Latin1));
+    }
+
+    [Fact]
+    public void An_edit_preserves_a_truncated_character_and_a_value_with_several_lines()
+    {
+        const string Text = "# \u00E2\u0082\r\nA='x\r\ny' #\u00C3\r\n";
+
+        Read(Text, Encoding.Latin1).Set(new Dictionary<string, string?> { ["B"] = "z" });
+
+        Assert.Equal(Text + "B=z\r\n", File.ReadAllText(_path, Encoding.Latin1));
+    }
+
+    [Fact]
+    public void A_value_with_a_replacement_character_must_be_given_in_a_file()
+    {
+        DeployException error = Assert.Throws<DeployException>(() => Read("A=x\uFFFD"));
+        Assert.StartsWith($"{_path}(1,4)", error.Message, StringComparison.Ordinal);
+        Assert.Contains("A_FILE", error.Remedy, StringComparison.Ordinal);
+        Assert.Throws<DeployException>(() => Read("").Set(new Dictionary<string, string?> { ["A"] = "x\uFFFD" }));
+
+        File.WriteAllText(_path, "x\uFFFD");
+
+        Assert.Equal("x\uFFFD", new GivenSecrets(name => name == "A_FILE" ? _path : null).Password("A"));
     }
 
     [Fact]

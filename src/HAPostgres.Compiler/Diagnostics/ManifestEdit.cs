@@ -48,6 +48,6 @@ internal sealed record ManifestEdit(string Path, string? Json)
 
     private static string Escape(char c) =>
         c is '"' or '\\' ? $"\\{c}"
-        : c < ' ' ? $"\\u{(int)c:x4}"
+        : c is < ' ' or SourceText.Replacement ? $"\\u{(int)c:x4}"
         : c.ToString();
 }

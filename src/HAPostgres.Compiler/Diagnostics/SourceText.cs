@@ -3,6 +3,13 @@ namespace HAPostgres;
 /// <summary>A file's text with its lines, so that offsets become lines and columns in logarithmic time.</summary>
 internal sealed class SourceText
 {
+    /// <summary>The character that a decoder substitutes for invalid bytes. It is an error in a value, but not in a comment.</summary>
+    public const char Replacement = '\uFFFD';
+
+    public const string ReplacementMessage =
+        "the bytes at this position are not valid in the file's encoding, or an editor has replaced them with U+FFFD. The original "
+        + "character is unknown. Save the file as UTF-8, and check this character";
+
     private readonly List<int> _lineStarts = [0];
 
     public SourceText(string path, string text)

@@ -95,7 +95,7 @@ internal sealed class JsonScanner
         int plain = _at;
         while (
             _at < _text.Length
-            && _text[_at] is not ('"' or '\\' or FileEncoding.Invalid)
+            && _text[_at] is not ('"' or '\\' or SourceText.Replacement)
             && _text[_at] >= ' '
             && !char.IsSurrogate(_text[_at])
         )
@@ -112,9 +112,9 @@ internal sealed class JsonScanner
                 _at++;
                 return value.ToString();
             }
-            if (c == FileEncoding.Invalid)
+            if (c == SourceText.Replacement)
             {
-                Fail(_at, FileEncoding.InvalidMessage);
+                Fail(_at, $"{SourceText.ReplacementMessage}. If U+FFFD is intended, write \\ufffd");
                 return null;
             }
             if (c < ' ')
@@ -208,8 +208,8 @@ internal sealed class JsonScanner
                 _at++;
             else if (char.IsWhiteSpace(c))
                 Fail(_at, FormattableString.Invariant($"U+{(int)c:X4} is not valid JSON whitespace; replace it with a regular space"));
-            else if (c == FileEncoding.Invalid)
-                Fail(_at, FileEncoding.InvalidMessage);
+            else if (c == SourceText.Replacement)
+                Fail(_at, SourceText.ReplacementMessage);
             else if (c == '#')
                 Fail(_at, "comments start with //, not with #");
             else if (c is '\u201C' or '\u201D' or '\u201E' or '\u201F' or '\u2018' or '\u2019' or '\u00AB' or '\u00BB')

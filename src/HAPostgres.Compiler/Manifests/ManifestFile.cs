@@ -9,13 +9,8 @@ public sealed record ManifestFile(string Path, string Text)
     /// <summary>If the file is too long, this reads only enough of it for the compiler to reject it.</summary>
     internal static ManifestFile Read(string path)
     {
-        // A character or a byte order mark has at most four bytes.
-        const int MaxBytes = 4 * (MaxLength + 2);
-        using FileStream file = File.OpenRead(path);
-        using var content = new MemoryStream();
-        byte[] buffer = new byte[65536];
-        while (content.Length < MaxBytes && file.Read(buffer, 0, buffer.Length) is > 0 and int count)
-            content.Write(buffer, 0, count);
-        return new(path, FileEncoding.Decode(content.ToArray()));
+        using var reader = new StreamReader(path);
+        char[] text = new char[MaxLength + 1];
+        return new(path, new string(text, 0, reader.ReadBlock(text, 0, text.Length)));
     }
 }

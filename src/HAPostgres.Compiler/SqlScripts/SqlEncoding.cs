@@ -5,10 +5,10 @@ internal static class SqlEncoding
 {
     /// <returns>The offset of the first invalid byte in a statement or in the rows of COPY, or null if there is none.</returns>
     public static int? FirstInvalid(string text) =>
-        text.IndexOf(FileEncoding.Invalid) < 0
+        text.IndexOf(SourceText.Replacement) < 0
             ? null
             : Values(text)
-                .Select(v => (int?)text.IndexOf(FileEncoding.Invalid, v.Start, v.End - v.Start))
+                .Select(v => (int?)text.IndexOf(SourceText.Replacement, v.Start, v.End - v.Start))
                 .FirstOrDefault(static i => i >= 0);
 
     private static IEnumerable<(int Start, int End)> Values(string text)

@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Diagnostics;
 
@@ -25,7 +24,7 @@ internal sealed record MarkedFile(string Path, FileRole Role, string? Text, stri
         new(
             file.Path,
             RoleOf(file, options) ?? FileRole.Manifest,
-            TextOf(file, cancellation),
+            file.GetText(cancellation)?.ToString(),
             Value(options.GetOptions(file), OverlayKey),
             Value(options.GlobalOptions, NamespaceKey)
         );
@@ -35,23 +34,6 @@ internal sealed record MarkedFile(string Path, FileRole Role, string? Text, stri
 
     /// <returns>Null where the file cannot be read.</returns>
     public ManifestFile? ToManifestFile() => Text is null ? null : new ManifestFile(Path, Text);
-
-    /// <summary>Returns the text that <see cref="ManifestFile.Read"/> would return. A generator cannot read the bytes itself.</summary>
-    private static string? TextOf(AdditionalText file, CancellationToken cancellation)
-    {
-        if (file.GetText(cancellation) is not { } source)
-            return null;
-        string text = source.ToString(new(0, Math.Min(source.Length, ManifestFile.MaxLength + 1)));
-        // If a file is not valid UTF-8, Roslyn decodes it with replacement characters or with the system's code page.
-        return source.Encoding switch
-        {
-            null => text,
-            var encoding when text.Length > ManifestFile.MaxLength || encoding.GetPreamble().Length > 0 => text,
-            UTF8Encoding { DecoderFallback: DecoderReplacementFallback } => text.Replace('\uFFFD', FileEncoding.Invalid),
-            UTF8Encoding or UnicodeEncoding => text,
-            var codePage => FileEncoding.Decode(codePage.GetBytes(text)),
-        };
-    }
 
     private static FileRole? RoleOf(AdditionalText file, AnalyzerConfigOptionsProvider options) =>
         Value(options.GetOptions(file), RoleKey) switch

@@ -5,28 +5,30 @@ namespace HAPostgres.Runtime.Secrets;
 /// <summary>The entries of a <c>.env</c> file. An edit preserves the bytes of all comments and of the other entries.</summary>
 internal sealed class EnvDocument
 {
-    /// <summary>Raw has one character for each byte, so it can hold a comment that is not valid UTF-8.</summary>
-    private readonly List<(string Raw, EnvEntry Entry)> _entries = [];
+    private readonly List<(byte[] Raw, EnvEntry Entry)> _entries = [];
 
-    private readonly string _newline;
+    private readonly byte[] _newline;
 
     /// <exception cref="DeployException">A line is invalid. The message does not quote it, because it may contain a secret.</exception>
     public EnvDocument(string path, byte[] content)
     {
-        string raw = FileEncoding.IsUtf8(content)
-            ? Encoding.Latin1.GetString(content is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : content)
-            : Encode(FileEncoding.Decode(content));
-        _newline = raw.Contains("\r\n", StringComparison.Ordinal) ? "\r\n" : "\n";
-        string[] lines = raw.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
+        using StreamReader reader = new(new MemoryStream(content));
+        string text = reader.ReadToEnd();
+        string[] lines = text.Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
+        // The result of an edit is UTF-8. If the file is too, its own bytes are kept, because a comment may have invalid ones.
+        List<byte[]> raw = SplitLines(reader.CurrentEncoding is UTF8Encoding ? content : Encoding.UTF8.GetBytes(text));
+        _newline = text.Contains("\r\n", StringComparison.Ordinal) ? [.. "\r\n"u8] : [.. "\n"u8];
         for (int first = 0, end; first < lines.Length - (lines[^1].Length == 0 ? 1 : 0); first = end)
         {
+            // If files were concatenated, any line can start with a byte order mark.
+            lines[first] = lines[first].TrimStart('\uFEFF');
             end = EndOfEntry(lines, first);
-            string entry = string.Join(_newline, lines[first..end]);
-            _entries.Add((entry, Parse(path, first + 1, Decode(string.Join('\n', lines[first..end])))));
+            byte[] entry = raw[first..end].Aggregate((before, line) => [.. before, .. _newline, .. line]);
+            _entries.Add((entry, Parse(path, first + 1, string.Join('\n', lines[first..end]))));
         }
     }
 
-    public byte[] Content => Encoding.Latin1.GetBytes(string.Concat(_entries.Select(e => e.Raw + _newline)));
+    public byte[] Content => [.. _entries.SelectMany(e => e.Raw.Concat(_newline))];
 
     /// <summary>The last assignment applies, but NAME=value takes precedence, because previous releases read only that form.</summary>
     public Dictionary<string, string> Values() =>
@@ -47,16 +49,33 @@ internal sealed class EnvDocument
         if (value is not null)
         {
             string line = (last >= 0 && _entries[last].Entry.Exported ? "export " : "") + EnvEntry.Format(name, value);
-            _entries.Insert(last >= 0 ? last + 1 : _entries.Count, (Encode(line), EnvEntry.Parse(line)!));
+            _entries.Insert(last >= 0 ? last + 1 : _entries.Count, (Encoding.UTF8.GetBytes(line), EnvEntry.Parse(line)!));
         }
         for (int i = last; i >= 0; i--)
         {
-            (string raw, EnvEntry entry) = _entries[i];
+            (byte[] raw, EnvEntry entry) = _entries[i];
             if (entry.Name == name && entry.Comment.Length > 0)
-                _entries[i] = ("#" + string.Join('#', raw.Split('#')[^entry.Comment.AsSpan().Count('#')..]), new("", "", entry.Comment));
+                _entries[i] = (CommentOf(raw, entry), new("", "", entry.Comment));
             else if (entry.Name == name)
                 _entries.RemoveAt(i);
         }
+    }
+
+    private static byte[] CommentOf(byte[] raw, EnvEntry entry)
+    {
+        int[] signs = [.. Enumerable.Range(0, raw.Length).Where(i => raw[i] == '#')];
+        return raw[signs[^entry.Comment.AsSpan().Count('#')]..];
+    }
+
+    private static List<byte[]> SplitLines(ReadOnlySpan<byte> rest)
+    {
+        List<byte[]> lines = [];
+        while (rest.IndexOfAny("\r\n"u8) is >= 0 and int end)
+        {
+            lines.Add([.. rest[..end]]);
+            rest = rest[(end + (rest[end..].StartsWith("\r\n"u8) ? 2 : 1))..];
+        }
+        return [.. lines, [.. rest]];
     }
 
     /// <summary>A quoted value can span lines. It never includes the assignment of a secret, whose name has an underscore.</summary>
@@ -82,16 +101,12 @@ internal sealed class EnvDocument
                 $"{path}({line}): the line is neither an assignment nor a comment.",
                 "Write NAME=value on one line, or start the line with #. If the line looks correct, save the file as UTF-8."
             );
-        if (!entry.Value.Contains(FileEncoding.Invalid, StringComparison.Ordinal))
+        if (!entry.Value.Contains(SourceText.Replacement, StringComparison.Ordinal))
             return entry;
-        TextPosition at = new SourceText(path, text).PositionOf(text.IndexOf(FileEncoding.Invalid, StringComparison.Ordinal));
+        TextPosition at = new SourceText(path, text).PositionOf(text.IndexOf(SourceText.Replacement, StringComparison.Ordinal));
         throw DeployException.PreconditionMissing(
-            $"{path}({line + at.Line},{at.Column + 1}): the value has bytes that are not valid in the file's encoding.",
-            "Save the file as UTF-8."
+            $"{path}({line + at.Line},{at.Column + 1}): {SourceText.ReplacementMessage}.",
+            $"If U+FFFD is intended, remove the line, store the value in a file, and set {entry.Name}_FILE to its path."
         );
     }
-
-    private static string Encode(string text) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
-
-    private static string Decode(string raw) => FileEncoding.Decode(Encoding.Latin1.GetBytes(raw));
 }

@@ -29,10 +29,10 @@ internal sealed partial record EnvEntry(string Name, string Value, string Commen
     /// <exception cref="DeployException">No line can represent the value.</exception>
     public static string Format(string name, string value) =>
         Array.Find([$"{name}={value}", $"{name}='{value}'", $"{name}=\"{value}\""], line =>
-            !line.AsSpan().ContainsAny('\r', '\n') && Parse(line)?.Value == value
+            !line.AsSpan().ContainsAny('\r', '\n', SourceText.Replacement) && Parse(line)?.Value == value
         )
         ?? throw DeployException.PreconditionMissing(
-            $"The value of {name} cannot be stored in .env, because it has a line break or ambiguous quotes.",
+            $"The value of {name} cannot be stored in .env, because it has a line break, ambiguous quotes or the character U+FFFD.",
             $"Store the value in a file, and set {name}_FILE to its path."
         );
 
