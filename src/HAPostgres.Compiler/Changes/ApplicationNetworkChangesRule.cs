@@ -6,7 +6,7 @@ internal sealed class ApplicationNetworkChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG7203", "The application network changes");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         string name = change.Wanted.Networks.Application;
         if (change.Deployed.Networks.Application != name)

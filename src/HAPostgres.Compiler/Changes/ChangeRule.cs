@@ -10,26 +10,22 @@ internal abstract class ChangeRule
     /// <summary>The option of <c>deploy</c> that permits the change.</summary>
     public virtual string? Permission => null;
 
-    /// <returns>A message for each violation.</returns>
-    public abstract IEnumerable<string> Check(TopologyChange change);
+    public abstract IEnumerable<Violation> Check(TopologyChange change);
 
     protected static RuleDescriptor Error(string id, string title) => new(id, title, RuleSeverity.Error);
 
     /// <summary>Not suppressible: a manifest lasts longer than a change.</summary>
     protected static RuleDescriptor Warning(string id, string title) => new(id, title, RuleSeverity.Warning) { Suppressible = false };
+
+    /// <param name="deployed">Null if the deployed manifest omitted the setting.</param>
+    /// <returns>An instruction to undo the change of a setting.</returns>
+    protected static string Restore(Advice fix, string path, object? deployed) =>
+        deployed is null ? fix.Remove(path, $"Remove {path}") : $"Restore {fix.Set(path, deployed)}";
 }
 
 /// <summary>From one topology to another.</summary>
 internal sealed record TopologyChange(ClusterTopology Deployed, ClusterTopology Wanted)
 {
-    /// <summary>Records the advice of the message that a rule is writing.</summary>
-    public Advice Fix { get; set; } = new(static path => path);
-
-    /// <param name="deployed">Null if the deployed manifest omitted the setting.</param>
-    /// <returns>An instruction to undo the change of a setting.</returns>
-    public string Restore(string path, object? deployed) =>
-        deployed is null ? Fix.Remove(path, $"Remove {path}") : $"Restore {Fix.Set(path, deployed)}";
-
     public PostgresTopology OldPostgres => Deployed.Postgres;
 
     public PostgresTopology NewPostgres => Wanted.Postgres;

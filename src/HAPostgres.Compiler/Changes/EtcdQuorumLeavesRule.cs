@@ -4,7 +4,7 @@ internal sealed class EtcdQuorumLeavesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG6201", "The change breaks etcd's quorum");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         EtcdTopology before = change.Deployed.Etcd;
         if (!change.KeepsEtcdQuorum)

@@ -4,11 +4,13 @@ internal sealed class EtcdTokenChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG6202", "The etcd cluster token changes");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (change.Deployed.Etcd.Token != change.Wanted.Etcd.Token)
-            yield return $"etcd.token changes from {change.Deployed.Etcd.Token} to {change.Wanted.Etcd.Token}. Existing members ignore the "
+            yield return new(fix =>
+                $"etcd.token changes from {change.Deployed.Etcd.Token} to {change.Wanted.Etcd.Token}. Existing members ignore the "
                 + "token, but a member that starts without data would compute a different cluster ID and be rejected by its peers. "
-                + $"{change.Restore("etcd.token", change.Deployed.Etcd.Token)}. The token cannot change while the cluster has data";
+                + $"{Restore(fix, "etcd.token", change.Deployed.Etcd.Token)}. The token cannot change while the cluster has data"
+            );
     }
 }

@@ -10,7 +10,7 @@ internal sealed class EtcdVersionChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG6203", "Unsupported upgrade or downgrade of etcd");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (VersionOf(change.Deployed.Etcd.Image) is not { } before || VersionOf(change.Wanted.Etcd.Image) is not { } now)
             yield break;

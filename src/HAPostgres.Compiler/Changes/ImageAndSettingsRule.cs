@@ -6,7 +6,7 @@ internal sealed class ImageAndSettingsRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG7201", "Image and settings change in one step");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         bool sameImage = OwnImages.Local(change.Deployed.Patroni.Image) == OwnImages.Local(change.Wanted.Patroni.Image);
         if (sameImage || change.OldPostgres.Version != change.NewPostgres.Version)

@@ -6,7 +6,7 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG7202", "A network between members changes");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         (NetworkTopology before, NetworkTopology now) = (change.Deployed.Networks, change.Wanted.Networks);
         (string Setting, object? Before, object? Now)[] networks =
@@ -23,22 +23,24 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
         ];
         return networks
             .Where(static n => !Equals(n.Before, n.Now))
-            .Select(n =>
+            .Select(static n => new Violation(fix =>
                 $"{n.Setting} changes from {Text(n.Before)} to {Text(n.Now)}. During a rolling update, services on the new network "
                 + "cannot reach services on the old network, so etcd would lose its quorum. "
-                + $"{change.Restore(n.Before is bool ? n.Setting : $"{n.Setting}.name", n.Before)}"
-            )
+                + $"{Restore(fix, n.Before is bool ? n.Setting : $"{n.Setting}.name", n.Before)}"
+            ))
             .Concat(
                 SubnetChange
                     .Of(change)
                     .Where(static s => s.Network != OverlayNetwork.Application)
-                    .Select(s => Fixed($"{s.Network}.subnet", s.Deployed, s.Now))
+                    .Select(static s => Fixed($"{s.Network}.subnet", s.Deployed, s.Now))
             )
-            .Concat(options.Where(static o => !Equals(o.Before, o.Now)).Select(o => Fixed(o.Setting, o.Before, o.Now)));
+            .Concat(options.Where(static o => !Equals(o.Before, o.Now)).Select(static o => Fixed(o.Setting, o.Before, o.Now)));
 
-        string Fixed(string setting, object? deployed, object? wanted) =>
-            $"{setting} changes from {Text(deployed)} to {Text(wanted)}, but Swarm cannot modify an existing network. "
-            + $"{change.Restore(setting, deployed)}, or run 'remove', which keeps the data, and deploy again";
+        static Violation Fixed(string setting, object? deployed, object? wanted) =>
+            new(fix =>
+                $"{setting} changes from {Text(deployed)} to {Text(wanted)}, but Swarm cannot modify an existing network. "
+                + $"{Restore(fix, setting, deployed)}, or run 'remove', which keeps the data, and deploy again"
+            );
     }
 
     private static string Text(object? value) => value is null ? "automatic selection" : value as string ?? ManifestEdit.ToJson(value);

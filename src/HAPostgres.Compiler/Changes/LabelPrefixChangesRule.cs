@@ -4,7 +4,7 @@ internal sealed class LabelPrefixChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG1203", "The node label prefix changes");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (change.Deployed.LabelPrefix != change.Wanted.LabelPrefix)
             yield return $"labelPrefix changes from \"{change.Deployed.LabelPrefix}\" to \"{change.Wanted.LabelPrefix}\", which "

@@ -4,7 +4,7 @@ internal sealed class LogicalDecodingEndsRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG3206", "wal_level is lowered while logical slots may exist");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (IsLogical(change.OldPostgres) && !IsLogical(change.NewPostgres))
             yield return "wal_level is no longer logical, and PostgreSQL does not start while a logical replication slot exists. Drop "

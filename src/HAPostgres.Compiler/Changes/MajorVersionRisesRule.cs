@@ -6,7 +6,7 @@ internal sealed class MajorVersionRisesRule : ChangeRule
 
     public override string Permission => "--confirm";
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (change.NewPostgres.Version > change.OldPostgres.Version)
             yield return $"postgres.version is raised from {change.OldPostgres.Version} to {change.NewPostgres.Version}, but "

@@ -6,7 +6,7 @@ internal sealed class MemberLeavesRule : ChangeRule
 
     public override string Permission => "--remove-members";
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         string[] left =
         [

@@ -4,7 +4,7 @@ internal sealed class MemberMovesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG1202", "A member moves to another host or directory without its data");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         string[] moved =
         [

@@ -5,7 +5,7 @@ internal sealed class ObjectLeavesRule : ChangeRule
     public override RuleDescriptor Descriptor { get; } =
         Warning("HAPG3204", "A role or database is removed from the manifest but not dropped");
 
-    public override IEnumerable<string> Check(TopologyChange change) =>
+    public override IEnumerable<Violation> Check(TopologyChange change) =>
         Left("role", change.OldPostgres.Roles.Select(static r => r.Name), change.NewPostgres.Roles.Select(static r => r.Name))
             .Concat(
                 Left(
@@ -15,11 +15,11 @@ internal sealed class ObjectLeavesRule : ChangeRule
                 )
             );
 
-    private static IEnumerable<string> Left(string kind, IEnumerable<string> before, IEnumerable<string> now) =>
+    private static IEnumerable<Violation> Left(string kind, IEnumerable<string> before, IEnumerable<string> now) =>
         before
             .Except(now)
             .OrderBy(static n => n, StringComparer.Ordinal)
-            .Select(n =>
+            .Select<string, Violation>(n =>
                 $"the {kind} {n} was removed from the manifest but still exists in PostgreSQL. If it is no longer needed, drop "
                 + "it with 'deploy --drop'"
             );

@@ -6,7 +6,7 @@ internal sealed class PackageSourceChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG3207", "The package source changes the collation libraries");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         string before = OwnImages.SuiteOf(change.Deployed, "patroni");
         string after = OwnImages.SuiteOf(change.Wanted, "patroni");

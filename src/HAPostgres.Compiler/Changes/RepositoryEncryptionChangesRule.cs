@@ -4,7 +4,7 @@ internal sealed class RepositoryEncryptionChangesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG9201", "Encryption changes for an existing backup repository");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (change.Deployed.Backup is not { } before || change.Wanted.Backup is not { } after || before.Encrypted == after.Encrypted)
             yield break;

@@ -4,7 +4,7 @@ internal sealed class RepositoryLeavesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG9202", "A backup repository is removed from the manifest");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (change.Deployed.Backup is not { } before)
             yield break;

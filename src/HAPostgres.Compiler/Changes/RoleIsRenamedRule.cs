@@ -4,7 +4,7 @@ internal sealed class RoleIsRenamedRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG3203", "The superuser or the replication role is renamed");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         (string Setting, string Before, string Now)[] roles =
         [
@@ -13,9 +13,9 @@ internal sealed class RoleIsRenamedRule : ChangeRule
         ];
         return roles
             .Where(static r => r.Before != r.Now)
-            .Select(r =>
+            .Select(static r => new Violation(fix =>
                 $"{r.Setting} changes from {r.Before} to {r.Now}, but this role is only created at bootstrap. Patroni would log in "
-                + $"as a role that does not exist. {change.Restore(r.Setting, r.Before)}"
-            );
+                + $"as a role that does not exist. {Restore(fix, r.Setting, r.Before)}"
+            ));
     }
 }

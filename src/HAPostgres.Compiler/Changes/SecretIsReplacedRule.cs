@@ -4,7 +4,7 @@ internal sealed class SecretIsReplacedRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG8201", "A password or CA secret of a running cluster is replaced");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         Dictionary<string, string> before = change.Deployed.Secrets.ToDictionary(static s => s.Key, static s => s.Name);
         // Credentials of a bucket or a server are changed there, and then here.

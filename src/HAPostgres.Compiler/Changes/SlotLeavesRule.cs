@@ -4,7 +4,7 @@ internal sealed class SlotLeavesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG2202", "A replication slot is dropped");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         foreach (PermanentSlot slot in change.Deployed.Patroni.Slots)
         {

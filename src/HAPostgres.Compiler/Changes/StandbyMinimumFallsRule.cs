@@ -16,7 +16,7 @@ internal sealed class StandbyMinimumFallsRule : ChangeRule
 
     public override RuleDescriptor Descriptor { get; } = Warning("HAPG3205", "A lowered parameter requires the leader to restart first");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         foreach (string name in s_parameters)
         {

@@ -53,7 +53,10 @@ public static class TopologyChanges
     {
         try
         {
-            return [.. rule.Check(change).Select(Finding)];
+            return
+            [
+                .. rule.Check(change).Select(v => new ChangeFinding(rule.Descriptor, v.Message, rule.Permission) { Advice = v.Advice }),
+            ];
         }
         catch (Exception exception)
         {
@@ -62,13 +65,6 @@ public static class TopologyChanges
             [
                 new ChangeFinding(BuildRules.InternalError, BuildRules.Bug(change.Wanted.Name, exception, rule.Descriptor).Message, null),
             ];
-        }
-
-        ChangeFinding Finding(string message)
-        {
-            ChangeFinding finding = new(rule.Descriptor, message, rule.Permission) { Advice = change.Fix.Alternatives };
-            change.Fix = new(static path => path);
-            return finding;
         }
     }
 }

@@ -4,7 +4,7 @@ internal sealed class UpgradePrerequisitesRule : ChangeRule
 {
     public override RuleDescriptor Descriptor { get; } = Error("HAPG3208", "The cluster cannot be upgraded in place");
 
-    public override IEnumerable<string> Check(TopologyChange change)
+    public override IEnumerable<Violation> Check(TopologyChange change)
     {
         if (change.NewPostgres.Version <= change.OldPostgres.Version)
             yield break;
