@@ -5,7 +5,13 @@ namespace HAPostgres.Images.Tests;
 /// <summary>Parts of the rendered HAProxy configuration, for tests that have servers of their own.</summary>
 internal static class RenderedProxy
 {
-    private static readonly string s_text = Example.Text("haproxy/haproxy.cfg");
+    private static readonly string s_text = Example.Text(
+        "haproxy/haproxy.cfg",
+        Example.Topology with
+        {
+            PgBouncer = Example.Topology.PgBouncer with { ReadPools = true },
+        }
+    );
 
     public static string Defaults { get; } = Regex.Match(s_text, "(?s)\ndefaults\n(.*?)\n\n").Groups[1].Value;
 

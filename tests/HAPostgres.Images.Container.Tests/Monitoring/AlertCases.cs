@@ -103,11 +103,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("PoolFull", Pool(20, 1), Pool(20, 0)),
         new("PoolFull", Pool(2, 1, ",user=\"jobs\""), [.. Pool(1, 1, ",user=\"jobs\""), .. Pool(19, 1, ",user=\"app\"")]),
         new("ClientsWaitLong", ["pgbouncer_pools_client_maxwait_seconds{$} 61x999"], ["pgbouncer_pools_client_maxwait_seconds{$} 60x999"]),
-        new(
-            "ProxyNearLimit",
-            Sessions("primary-clients", 2251),
-            [.. Sessions("replicas-clients", 2250), .. Sessions("pool-clients", 4999)]
-        ),
+        new("ProxyNearLimit", Sessions("primary-clients", 2251), [.. Sessions("replicas-clients", 2250), .. Sessions("pool-reads", 4999)]),
         new(
             "ProxyRefusesClients",
             ["""haproxy_frontend_denied_connections_total{$,proxy="primary-clients"} 0+1x999"""],
