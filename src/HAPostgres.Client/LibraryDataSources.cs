@@ -21,15 +21,6 @@ internal static class LibraryDataSources
 
     public static void Add(IServiceCollection services, Registration database)
     {
-        if (EarlierRelease.HasCompiled(database.Database.Cluster))
-        {
-            // The release c8723b09 registered no NpgsqlDataSource, and aade93c3 registered it immediately.
-            if (EarlierRelease.IsVersion01())
-                return;
-            AddKeyed(services, database);
-            AddImmediately(services, database, static () => true);
-            return;
-        }
         if (Instances<HostBuilderContext>(services).Any(static host => host.Configuration is IConfigurationManager))
         {
             services.AddSingleton(new Deferred(database));
@@ -39,10 +30,10 @@ internal static class LibraryDataSources
         AddKeyed(services, database);
         // Without an application builder, there is no later opportunity, and Marten's UseNpgsqlDataSource() needs the service.
         if (Type.GetType("Marten.IDocumentStore, Marten") is { } marten)
-            AddImmediately(services, database, () => services.Any(s => s.ServiceType == marten));
+            AddForMarten(services, database, marten);
     }
 
-    /// <summary>An application that was written for aade93c3 and is not recognized would otherwise fail at its first request.</summary>
+    /// <summary>Without this check, a service that requires the data source would fail only at its first request.</summary>
     public static void ThrowIfMissing(IServiceCollection services, IServiceProvider provider)
     {
         if (provider.GetService<IServiceProviderIsService>()?.IsService(typeof(NpgsqlDataSource)) != false)
@@ -66,11 +57,11 @@ internal static class LibraryDataSources
             && !parameter.IsDefined(typeof(FromKeyedServicesAttribute));
     }
 
-    private static void AddImmediately(IServiceCollection services, Registration database, Func<bool> isWanted) =>
+    private static void AddForMarten(IServiceCollection services, Registration database, Type marten) =>
         services.TryAddSingleton(provider =>
         {
             ThrowIfShadowing(services);
-            return isWanted() ? database.Resolve(provider).Pool.DataSource : null!;
+            return services.Any(s => s.ServiceType == marten) ? database.Resolve(provider).Pool.DataSource : null!;
         });
 
     private static void AddKeyed(IServiceCollection services, Registration database) =>

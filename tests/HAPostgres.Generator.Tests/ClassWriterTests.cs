@@ -125,15 +125,9 @@ public class ClassWriterTests
         );
 
         Assert.Equal((SslMode.VerifyFull, "/run/secrets/ca.crt"), (read.SslMode, read.RootCertificate));
-        // Nobody gets less by leaving something out: not by a default, and not by code without nullable annotations. What compiled with the
-        // first release goes on, with a warning.
-        MethodInfo[] overloads = [.. assembly.GetType(type)!.GetMethods().Where(static m => m.Name == "ConnectionString")];
-        Assert.All(overloads.SelectMany(static m => m.GetParameters()), static p => Assert.False(p.IsOptional, p.Name));
-        Assert.Equal([3], overloads.Where(static m => m.IsDefined(typeof(ObsoleteAttribute))).Select(static m => m.GetParameters().Length));
-        Assert.Equal(
-            assembly.Call<string>(type, "UnverifiedConnectionString", "shop", "app", "x"),
-            assembly.Call<string>(type, "ConnectionString", "shop", "app", "x")
-        );
+        // Neither a default value nor null turns the verification off.
+        MethodInfo method = Assert.Single(assembly.GetType(type)!.GetMethods(), static m => m.Name == "ConnectionString");
+        Assert.All(method.GetParameters(), static p => Assert.False(p.IsOptional, p.Name));
         Exception refused = Assert.ThrowsAny<Exception>(() => assembly.Call<string>(type, "ConnectionString", "shop", "app", "x", null!));
         Assert.Equal("rootCertificate", Assert.IsType<ArgumentNullException>(refused.GetBaseException()).ParamName);
     }

@@ -95,7 +95,6 @@ internal static class EndpointsWriter
                 () => code.Constant("Hosts", string.Join(",", hosts), "The hosts that publish the port."),
                 () => Verified(code, options),
                 () => Unverified(code, options),
-                () => Unspoken(code),
                 .. more,
             ])
         );
@@ -144,20 +143,6 @@ internal static class EndpointsWriter
             .Line("/// <returns>The connection string.</returns>")
             .Line("public static string UnverifiedConnectionString(string database, string username, string password) =>")
             .Indented(() => code.Line($"Connect(Hosts, Port, database, username, password, null) + {options};"));
-
-    // Projects of the first release call it so.
-    private static void Unspoken(CodeBuilder code) =>
-        code.Summary("An obsolete alias of UnverifiedConnectionString.")
-            .Line("/// <param name=\"database\">The database to connect to.</param>")
-            .Line("/// <param name=\"username\">The role that logs in.</param>")
-            .Line("/// <param name=\"password\">The role's password.</param>")
-            .Line("/// <returns>The connection string.</returns>")
-            .Line(
-                "[global::System.Obsolete(\"This overload does not verify the server. Pass the CA certificate path as the fourth "
-                    + "argument, or call UnverifiedConnectionString.\")]"
-            )
-            .Line("public static string ConnectionString(string database, string username, string password) =>")
-            .Indented(() => code.Line("UnverifiedConnectionString(database, username, password);"));
 
     private static void WriteConnect(CodeBuilder code) =>
         code.Line(
