@@ -97,6 +97,8 @@ public class EarlierReleaseTests
         {
             (JsonObject s, JsonObject r) => s.SelectMany(p => Missing(p.Value, r[p.Key], $"{path}.{p.Key}")),
             (JsonArray s, JsonArray r) when s.Count == r.Count => s.SelectMany((item, i) => Missing(item, r[i], $"{path}[{i}]")),
+            // The text omits an optional value that is false or empty.
+            (not null, null) when stored.ToJsonString() is "false" or "[]" => [],
             _ => JsonNode.DeepEquals(stored, read) ? [] : [$"{path}: {stored?.ToJsonString()} is {read?.ToJsonString()}"],
         };
 }

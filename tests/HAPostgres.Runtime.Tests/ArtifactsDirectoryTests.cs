@@ -51,7 +51,8 @@ public sealed class ArtifactsDirectoryTests : IDisposable
     [Fact]
     public void Files_that_another_version_rendered_are_told()
     {
-        string stack = File.ReadAllText(_artifacts.StackPath);
+        // Each version can compute another digest for the same topology.
+        string stack = File.ReadAllText(_artifacts.StackPath).Replace(TopologyDigest.Of(Example.Topology), "0f", StringComparison.Ordinal);
         Rendered(stack.Replace($"\"{ProductVersion.Full}\"", "\"0.0.9\"", StringComparison.Ordinal));
         Check(Example.Topology);
         Assert.Contains("HAPostgres 0.0.9", _said.ToString(), StringComparison.Ordinal);
@@ -61,7 +62,7 @@ public sealed class ArtifactsDirectoryTests : IDisposable
     public void A_stack_that_does_not_say_where_it_comes_from_is_refused()
     {
         Rendered("services: {}\n");
-        Assert.Contains("which topology", Refused(Example.Topology).Message, StringComparison.Ordinal);
+        Assert.Contains("which version", Refused(Example.Topology).Message, StringComparison.Ordinal);
     }
 
     [Fact]

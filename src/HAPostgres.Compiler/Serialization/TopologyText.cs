@@ -42,8 +42,7 @@ internal static class TopologyText
                     '{',
                     '}',
                     depth,
-                    PropertiesOf(value.GetType())
-                        .Where(p => !p.IsDefined(typeof(AddedLaterAttribute)) || !AddedLaterAttribute.IsAbsent(p.GetValue(value))),
+                    PropertiesOf(value.GetType()).Where(p => !IsAbsent(p.GetValue(value)) || !IsOptional(p)),
                     (property, inner) =>
                     {
                         text.Append('"').Append(NameOf(property)).Append("\": ");
@@ -102,7 +101,7 @@ internal static class TopologyText
             : throw new FormatException($"{source.Span.ToLocation()}: \"{NameOf(property)}\" is missing");
 
         // What may be left out is what a cluster can do without: a release that did not write it did not have it.
-        bool IsLeftOut(PropertyInfo property) => source.Find(NameOf(property)) is null && !IsRequired(property);
+        bool IsLeftOut(PropertyInfo property) => source.Find(NameOf(property)) is null && IsOptional(property);
 
         // Positional records take some of their properties in the constructor; the copy constructor is not public.
         ConstructorInfo constructor = type.GetConstructors().Single();
@@ -155,9 +154,14 @@ internal static class TopologyText
             ]
         );
 
-    /// <summary>By the attribute's name: each assembly for .NET Standard has a type of its own for it.</summary>
-    private static bool IsRequired(PropertyInfo property) =>
-        property.CustomAttributes.Any(static a => a.AttributeType.FullName == typeof(RequiredMemberAttribute).FullName);
+    private static bool IsAbsent(object? value) =>
+        value is null or false || (value is IEnumerable items and not string && !items.Cast<object>().Any());
+
+    /// <summary>Whether the text may omit the property. An optional property must default to null, false or an empty list.</summary>
+    private static bool IsOptional(PropertyInfo property) =>
+        // Each assembly for .NET Standard has its own type for the attribute.
+        !property.CustomAttributes.Any(static a => a.AttributeType.FullName == typeof(RequiredMemberAttribute).FullName)
+        && !property.DeclaringType!.GetConstructors().SelectMany(static c => c.GetParameters()).Any(p => p.Name == property.Name);
 
     private static string NameOf(PropertyInfo property) => char.ToLowerInvariant(property.Name[0]) + property.Name.Substring(1);
 }

@@ -67,7 +67,6 @@ public sealed record BackupRepository
     public S3Repository? S3 { get; init; }
 
     /// <summary>The Azure Blob Storage container that stores the repository, or null.</summary>
-    [AddedLater]
     public AzureRepository? Azure { get; init; }
 
     /// <summary>The SSH server that keeps it, or null.</summary>

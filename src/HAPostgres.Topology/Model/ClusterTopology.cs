@@ -10,7 +10,6 @@ public sealed record ClusterTopology
     public required string Name { get; init; }
 
     /// <summary>Whether <c>dev up</c> derived the topology. Its data is in volumes, and its services publish no ports.</summary>
-    [AddedLater]
     public bool IsDevelopment { get; init; }
 
     /// <summary>The swarm that it runs in: hosts of the same name in different swarms are different machines.</summary>
@@ -48,18 +47,15 @@ public sealed record ClusterTopology
     public StandbyTopology? StandbyOf { get; init; }
 
     /// <summary>Null if the manifest imports no database.</summary>
-    [AddedLater]
     public ImportTopology? ImportFrom { get; init; }
 
     /// <summary>Null where the cluster has no endpoints for Prometheus.</summary>
-    [AddedLater]
     public MonitoringTopology? Monitoring { get; init; }
 
     /// <summary>Every secret of the cluster: names and places, never values.</summary>
     public required EquatableArray<SecretFile> Secrets { get; init; }
 
     /// <summary>DNS names and addresses that the client-facing certificates contain in addition to those of the hosts.</summary>
-    [AddedLater]
     public EquatableArray<string> ExtraCertificateNames { get; init; }
 
     public required ObjectivesTopology Objectives { get; init; }

@@ -18,7 +18,6 @@ public sealed record HAProxyTopology
     /// Whether no host publishes <see cref="PrimaryPort"/> and <see cref="ReplicasPort"/>: only containers on the application network reach
     /// them.
     /// </summary>
-    [AddedLater]
     public bool Unpublished { get; init; }
 
     /// <summary>WAL, in bytes, by which a replica may be behind and still get connections.</summary>

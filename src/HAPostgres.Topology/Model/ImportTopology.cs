@@ -7,7 +7,6 @@ public sealed record ImportTopology(string Host, int Port, string User)
     public required EquatableArray<ImportedDatabase> Databases { get; init; }
 
     /// <summary>Whether the source may lack TLS. If true, its certificate is not verified either.</summary>
-    [AddedLater]
     public bool AllowUnencrypted { get; init; }
 
     /// <summary>Whether a database of the cluster is imported.</summary>

@@ -8,19 +8,15 @@ public sealed record MonitoringTopology
     public required ResourceTopology Resources { get; init; }
 
     /// <summary>Where people read what to do about an alert; null where no alert has a link.</summary>
-    [AddedLater]
     public string? AlertPage { get; init; }
 
     /// <summary>Null where Prometheus runs elsewhere.</summary>
-    [AddedLater]
     public PrometheusTopology? Prometheus { get; init; }
 
     /// <summary>The program as a service, on each manager that has a proxy; null where the stack has none.</summary>
-    [AddedLater]
     public ServiceTopology? StatusPage { get; init; }
 
     /// <summary>The service that reads the swarm for <see cref="StatusPage"/>; null if there is no status page.</summary>
-    [AddedLater]
     public ServiceTopology? StatusCollector { get; init; }
 }
 
@@ -56,6 +52,5 @@ public sealed record PrometheusTopology
     public required ResourceTopology Resources { get; init; }
 
     /// <summary>On the same host; null where it runs elsewhere.</summary>
-    [AddedLater]
     public ServiceTopology? Grafana { get; init; }
 }

@@ -9,55 +9,43 @@ public sealed record NetworkTopology
     /// <summary>
     /// The addresses of <see cref="Application"/>, as in <c>172.28.0.0/24</c>; null where Docker chooses them, as for the others.
     /// </summary>
-    [AddedLater]
     public string? ApplicationSubnet { get; init; }
 
     /// <summary>Whether <see cref="Application"/> is not attachable: containers that are started by hand cannot join it.</summary>
-    [AddedLater]
     public bool ApplicationForServicesOnly { get; init; }
 
     /// <summary>Whether the hosts encrypt what they send each other on <see cref="Application"/> (IPsec).</summary>
-    [AddedLater]
     public bool ApplicationEncrypted { get; init; }
 
     /// <summary>etcd and Patroni; inside the stack, without a way out.</summary>
     public required string Internal { get; init; }
 
-    [AddedLater]
     public string? InternalSubnet { get; init; }
 
     /// <summary>Whether containers that are started by hand can join <see cref="Internal"/>.</summary>
-    [AddedLater]
     public bool InternalAttachable { get; init; }
 
     /// <summary>Proxy and Patroni; inside the stack, without a way out.</summary>
     public required string Backend { get; init; }
 
-    [AddedLater]
     public string? BackendSubnet { get; init; }
 
     /// <summary>Whether containers that are started by hand can join <see cref="Backend"/>.</summary>
-    [AddedLater]
     public bool BackendAttachable { get; init; }
 
     /// <summary>Of <see cref="ServiceNames.EtcdHostsNetwork"/>.</summary>
-    [AddedLater]
     public string? EtcdHostsSubnet { get; init; }
 
     /// <summary>Of <see cref="ServiceNames.RepositoryNetwork"/>.</summary>
-    [AddedLater]
     public string? RepositoryEgressSubnet { get; init; }
 
     /// <summary>Of <see cref="ServiceNames.PrometheusNetwork"/>.</summary>
-    [AddedLater]
     public string? PrometheusEgressSubnet { get; init; }
 
     /// <summary>The subnet of <see cref="ServiceNames.StatusNetwork"/>.</summary>
-    [AddedLater]
     public string? StatusEgressSubnet { get; init; }
 
     /// <summary>Of the network between the hosts; null for Docker's own, 1500.</summary>
-    [AddedLater]
     public int? Mtu { get; init; }
 
     /// <summary>Whether the hosts encrypt what they send each other on <see cref="Internal"/> and <see cref="Backend"/> (IPsec).</summary>

@@ -9,11 +9,9 @@ public sealed record PatroniTopology
     public required string Image { get; init; }
 
     /// <summary>Debian packages that the cluster's own image has for its extensions, beside PostgreSQL's.</summary>
-    [AddedLater]
     public EquatableArray<string> Packages { get; init; }
 
     /// <summary>Whether the HAPostgres image installs PostgreSQL from the PostgreSQL project's apt repository.</summary>
-    [AddedLater]
     public bool UsesPgdg { get; init; }
 
     public required EquatableArray<PatroniMember> Members { get; init; }
@@ -48,7 +46,6 @@ public sealed record PatroniTopology
     public required bool SynchronousModeStrict { get; init; }
 
     /// <summary>Whether a cancel request ends a commit's wait for synchronous replicas.</summary>
-    [AddedLater]
     public bool AllowCommitCancellation { get; init; }
 
     public required int SynchronousNodeCount { get; init; }

@@ -12,13 +12,11 @@ public sealed record PgBouncerTopology
     public required int Port { get; init; }
 
     /// <summary>Whether no host publishes <see cref="Port"/>: only containers on the application network reach the pool.</summary>
-    [AddedLater]
     public bool Unpublished { get; init; }
 
     public required PoolMode PoolMode { get; init; }
 
     /// <summary>Whether it has each database under a second name, too, that leads to the replicas.</summary>
-    [AddedLater]
     public bool ReadPools { get; init; }
 
     /// <summary>What follows a database's name in the second one.</summary>
@@ -62,7 +60,6 @@ public sealed record PgBouncerTopology
     public required int ExpectedPools { get; init; }
 
     /// <summary>The pools among them that have a size of their own.</summary>
-    [AddedLater]
     public EquatableArray<RolePools> RolePools { get; init; }
 
     public required Duration ServerIdleTimeout { get; init; }

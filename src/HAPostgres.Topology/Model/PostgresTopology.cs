@@ -91,11 +91,9 @@ public sealed record RoleTopology
     public required bool CreateDatabase { get; init; }
 
     /// <summary>Whether it has CREATEROLE.</summary>
-    [AddedLater]
     public bool CreateRole { get; init; }
 
     /// <summary>Whether it has REPLICATION.</summary>
-    [AddedLater]
     public bool Replication { get; init; }
 
     /// <summary>
@@ -104,30 +102,24 @@ public sealed record RoleTopology
     public required int? ConnectionLimit { get; init; }
 
     /// <summary>Whether it only has rights for its members: it cannot log in, and has no password.</summary>
-    [AddedLater]
     public bool IsGroup { get; init; }
 
     /// <summary>Whether it logs in without a password, as a line of pg_hba.conf allows.</summary>
-    [AddedLater]
     public bool DisablePassword { get; init; }
 
     /// <summary>Whether the cluster has a secret for it.</summary>
     public bool HasPassword => !IsGroup && !DisablePassword;
 
     /// <summary>The roles whose rights it has, too.</summary>
-    [AddedLater]
     public EquatableArray<string> MemberOf { get; init; }
 
     /// <summary>What its sessions begin with.</summary>
-    [AddedLater]
     public EquatableArray<PostgresParameter> Settings { get; init; }
 
     /// <summary>The day, in UTC, from which its password is not valid any more; null where it stays valid.</summary>
-    [AddedLater]
     public string? ValidUntil { get; init; }
 
     /// <summary>How long it keeps a server connection of the pool; null where it does as the others.</summary>
-    [AddedLater]
     public PoolMode? PoolMode { get; init; }
 
     /// <summary>The file below /run/secrets that holds the role's password.</summary>
@@ -145,42 +137,32 @@ public sealed record DatabaseTopology
     public required EquatableArray<string> Extensions { get; init; }
 
     /// <summary>Of those of its extensions that have a stated version or schema.</summary>
-    [AddedLater]
     public EquatableArray<ExtensionOptions> ExtensionOptions { get; init; }
 
     /// <summary>How many connections it takes at once, from all roles; null where the manifest says nothing.</summary>
-    [AddedLater]
     public int? ConnectionLimit { get; init; }
 
     /// <summary>The encoding that it is made with, as PostgreSQL names it; null for the cluster's, which is UTF8.</summary>
-    [AddedLater]
     public string? Encoding { get; init; }
 
     /// <summary>Whose locale it is; null where the manifest states none.</summary>
-    [AddedLater]
     public LocaleProvider? LocaleProvider { get; init; }
 
     /// <summary>What it is made to sort and compare text by; null for the cluster's locale.</summary>
-    [AddedLater]
     public string? Locale { get; init; }
 
     /// <summary>The database that it is made as a copy of; null for an empty one.</summary>
-    [AddedLater]
     public string? Template { get; init; }
 
     /// <summary>What sessions in it begin with.</summary>
-    [AddedLater]
     public EquatableArray<PostgresParameter> Settings { get; init; }
 
-    [AddedLater]
     public EquatableArray<SchemaTopology> Schemas { get; init; }
 
     /// <summary>What other roles than its owner may do in it.</summary>
-    [AddedLater]
     public EquatableArray<GrantTopology> Grants { get; init; }
 
     /// <summary>SQL files that run in it once each, in this order; their paths from the manifest.</summary>
-    [AddedLater]
     public EquatableArray<string> SqlFiles { get; init; }
 
     /// <summary>The role to which a schema belongs. That of the schema "public" may do all that the database's owner may.</summary>

@@ -9,7 +9,7 @@ namespace HAPostgres;
 /// <summary>A fingerprint by which artifacts and program recognize that they come from the same topology.</summary>
 public static class TopologyDigest
 {
-    private static readonly ConcurrentDictionary<Type, (string Name, Func<object, object?> Get, bool AddedLater)[]> s_properties = new();
+    private static readonly ConcurrentDictionary<Type, (string Name, Func<object, object?> Get)[]> s_properties = new();
 
     /// <returns>64 hexadecimal digits; equal for equal topologies, on every machine.</returns>
     public static string Of(ClusterTopology topology)
@@ -61,10 +61,8 @@ public static class TopologyDigest
                 break;
             default:
                 text.Write('{');
-                foreach ((string name, Func<object, object?> get, bool addedLater) in s_properties.GetOrAdd(value.GetType(), Properties))
+                foreach ((string name, Func<object, object?> get) in s_properties.GetOrAdd(value.GetType(), Properties))
                 {
-                    if (addedLater && AddedLaterAttribute.IsAbsent(get(value)))
-                        continue;
                     text.Write(name);
                     text.Write('=');
                     Write(text, get(value));
@@ -75,11 +73,11 @@ public static class TopologyDigest
         }
     }
 
-    private static (string, Func<object, object?>, bool)[] Properties(Type type) =>
+    private static (string, Func<object, object?>)[] Properties(Type type) =>
         [
             .. type.GetProperties()
                 .Where(static p => p.CanWrite)
                 .OrderBy(static p => p.Name, StringComparer.Ordinal)
-                .Select(static p => (p.Name, PropertyAccess.Getter(p), p.IsDefined(typeof(AddedLaterAttribute), false))),
+                .Select(static p => (p.Name, PropertyAccess.Getter(p))),
         ];
 }
