@@ -1,5 +1,4 @@
-using HAPostgres.Compose;
-using HAPostgres.Compose.Yaml;
+using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts.Tests;
 

@@ -1,5 +1,4 @@
 using HAPostgres.Artifacts.Shared;
-using HAPostgres.Compose.Yaml;
 using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Artifacts.Tests;

@@ -33,8 +33,7 @@ public class LayerTests
                 LayeredProject.Root,
             ]
         ),
-        new("HAPostgres.Compose", ["Yaml", LayeredProject.Root]),
-        new("HAPostgres.Artifacts", ["Shared", "Patroni", "Monitoring", "Templates", "Stack", "Writing", LayeredProject.Root]),
+        new("HAPostgres.Artifacts", ["Shared", "Compose", "Patroni", "Monitoring", "Templates", "Stack", "Writing", LayeredProject.Root]),
         new("HAPostgres.Generator", ["Emit", "Pipeline", LayeredProject.Root]),
         new("HAPostgres.Build", [LayeredProject.Root]),
         new(

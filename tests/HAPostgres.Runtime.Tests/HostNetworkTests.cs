@@ -1,5 +1,5 @@
 using Docker.DotNet.Models;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Estimates;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;

@@ -1,5 +1,5 @@
 using Docker.DotNet.Models;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 

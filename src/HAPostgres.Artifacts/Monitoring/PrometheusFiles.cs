@@ -1,6 +1,5 @@
 using System.Globalization;
 using HAPostgres.Artifacts.Shared;
-using HAPostgres.Compose.Yaml;
 using HAPostgres.Resolving;
 
 namespace HAPostgres.Artifacts.Monitoring;

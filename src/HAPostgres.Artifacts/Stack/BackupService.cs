@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

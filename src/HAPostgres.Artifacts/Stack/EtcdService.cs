@@ -1,6 +1,6 @@
 using System.Globalization;
 using HAPostgres.Artifacts.Shared;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

@@ -1,4 +1,4 @@
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Resolving;
 
 namespace HAPostgres.Artifacts.Stack;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

@@ -1,5 +1,5 @@
 using HAPostgres.Artifacts.Monitoring;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

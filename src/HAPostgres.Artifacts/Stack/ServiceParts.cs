@@ -1,4 +1,4 @@
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Estimates;
 
 namespace HAPostgres.Artifacts.Stack;

@@ -1,6 +1,5 @@
 using System.Globalization;
-using HAPostgres.Compose;
-using HAPostgres.Compose.Yaml;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Estimates;
 
 namespace HAPostgres.Artifacts.Stack;

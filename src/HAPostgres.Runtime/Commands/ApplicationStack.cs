@@ -1,4 +1,4 @@
-using HAPostgres.Compose.Yaml;
+using HAPostgres.Artifacts;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Rotation;

@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Artifacts;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;

@@ -1,5 +1,5 @@
 using Docker.DotNet.Models;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using SwarmPlacement = Docker.DotNet.Models.Placement;
 
 namespace HAPostgres.Runtime.Swarm;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Docker.DotNet.Models;
-using HAPostgres.Compose;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Estimates;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;

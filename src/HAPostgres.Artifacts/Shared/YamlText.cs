@@ -7,7 +7,7 @@ using YamlDotNet.Core.Events;
 using YamlDotNet.Serialization;
 using YamlDotNet.Serialization.NamingConventions;
 
-namespace HAPostgres.Compose.Yaml;
+namespace HAPostgres.Artifacts;
 
 /// <summary>
 /// YAML in one fixed form: LF, no aliases, keys bare and in the order in which they are declared, what is null left out, and every

@@ -1,4 +1,4 @@
-namespace HAPostgres.Compose;
+namespace HAPostgres.Artifacts.Compose;
 
 /// <summary>
 /// A service. It has no property for what Swarm ignores (depends_on, shm_size, container_name, restart, privileged, …).

@@ -1,8 +1,7 @@
 using System.Globalization;
-using HAPostgres.Compose.Yaml;
 using YamlDotNet.Core.Events;
 
-namespace HAPostgres.Compose;
+namespace HAPostgres.Artifacts.Compose;
 
 /// <summary>How compose files spell values.</summary>
 internal static class ComposeValues

@@ -1,4 +1,4 @@
-namespace HAPostgres.Compose;
+namespace HAPostgres.Artifacts.Compose;
 
 /// <summary>How Swarm runs a service.</summary>
 internal sealed record ComposeDeploy

@@ -1,6 +1,6 @@
 using YamlDotNet.Serialization;
 
-namespace HAPostgres.Compose;
+namespace HAPostgres.Artifacts.Compose;
 
 /// <summary>
 /// What <c>docker stack deploy</c> takes, as far as rendered stacks use it: property names are the keys in snake_case, in this order.
