@@ -10,10 +10,10 @@ public class CompilerBenchmarks
     private static readonly ClusterTopology s_example = Compile(Manifests.Example).Topology!;
 
     [Benchmark(Description = "compile the example, all rules")]
-    public CompilationResult Example() => Compile(Manifests.Example);
+    public object Example() => Compile(Manifests.Example);
 
     [Benchmark(Description = "render the example")]
-    public IReadOnlyList<Artifact> Render() => ArtifactRenderer.Render(s_example);
+    public object Render() => ArtifactRenderer.Render(s_example);
 
     [Benchmark(Description = "digest of the example")]
     public string Digest() => TopologyDigest.Of(s_example);
@@ -34,7 +34,7 @@ public class GrowthBenchmarks
     public void Write() => _text = Manifests.WithMembers(Members);
 
     [Benchmark(Description = "compile, all rules")]
-    public CompilationResult Compile() => CompilerBenchmarks.Compile(_text);
+    public object Compile() => CompilerBenchmarks.Compile(_text);
 }
 
 /// <summary>
@@ -55,5 +55,5 @@ public class MistakeBenchmarks
     public void Write() => _text = Manifests.WithMistakes(Kind, Mistakes);
 
     [Benchmark(Description = "compile with mistakes")]
-    public CompilationResult Compile() => CompilerBenchmarks.Compile(_text);
+    public object Compile() => CompilerBenchmarks.Compile(_text);
 }

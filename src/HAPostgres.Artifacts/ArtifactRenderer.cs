@@ -7,7 +7,7 @@ using HAPostgres.Resolving;
 namespace HAPostgres.Artifacts;
 
 /// <summary>From topology to files. Touches no file system, clock or network: the same topology gives the same bytes everywhere.</summary>
-public static class ArtifactRenderer
+internal static class ArtifactRenderer
 {
     /// <summary>For <c>"$schema"</c> in the manifest.</summary>
     private const string ManifestSchema = "cluster.hapg.schema.json";

@@ -5,7 +5,7 @@ using HAPostgres.Artifacts.Templates;
 namespace HAPostgres.Artifacts;
 
 /// <summary>Finds rendered files that Docker Swarm would reject as configs.</summary>
-public static class ConfigSizes
+internal static class ConfigSizes
 {
     /// <param name="manifestPath">The file at which the errors are reported.</param>
     /// <returns>An error for each config that is too large.</returns>

@@ -4,7 +4,7 @@ namespace HAPostgres;
 /// <param name="Topology">
 /// Null only where not even a name and hosts could be read. Not to be rendered or deployed while <see cref="HasErrors"/>.
 /// </param>
-public sealed record CompilationResult(ClusterTopology? Topology, EquatableArray<ManifestDiagnostic> Diagnostics)
+internal sealed record CompilationResult(ClusterTopology? Topology, EquatableArray<ManifestDiagnostic> Diagnostics)
 {
     /// <summary>The rules that the manifest suppresses, by id.</summary>
     public EquatableArray<string> Suppressed { get; init; }

@@ -7,7 +7,7 @@ using HAPostgres.Rules;
 namespace HAPostgres;
 
 /// <summary>From text to topology: the one way that generator, build task and program share.</summary>
-public static class ManifestCompiler
+internal static class ManifestCompiler
 {
     /// <summary>More roles and databases never fit into a Swarm config, so the compiler does not spend time on checking them.</summary>
     private const int MaxObjects = 10_000;

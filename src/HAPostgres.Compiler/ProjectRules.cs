@@ -7,7 +7,7 @@ namespace HAPostgres;
 /// Compares the manifests of a project with each other. Reads topologies only, so that an edit which moves values but changes none
 /// costs nothing; places are looked up when there is something to report.
 /// </summary>
-public static class ProjectRules
+internal static class ProjectRules
 {
     /// <param name="manifests">Those without an error of their own.</param>
     public static EquatableArray<ProjectConflict> Check(IEnumerable<ProjectManifest> manifests)

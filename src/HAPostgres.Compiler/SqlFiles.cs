@@ -8,7 +8,7 @@ namespace HAPostgres;
 /// <summary>The SQL files of a cluster's databases. They lie beside the manifest, and only what renders or checks reads them.</summary>
 /// <param name="Texts">By the files' paths from the manifest.</param>
 /// <param name="Errors">Files that cannot be used, and statements in them that cannot run.</param>
-public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOnlyList<ManifestDiagnostic> Errors)
+internal sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOnlyList<ManifestDiagnostic> Errors)
 {
     /// <summary>A file reaches the servers as a config of Docker Swarm, which holds less than 1000 KiB.</summary>
     private const int Limit = BuildRules.ConfigLimit;

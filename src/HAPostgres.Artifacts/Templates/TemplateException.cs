@@ -4,7 +4,7 @@ namespace HAPostgres.Artifacts.Templates;
 /// <param name="path">The template.</param>
 /// <param name="line">From 1.</param>
 /// <param name="column">From 1.</param>
-public sealed class TemplateException(string path, int line, int column, string reason, Exception? inner = null)
+internal sealed class TemplateException(string path, int line, int column, string reason, Exception? inner = null)
     : Exception($"{path}({line},{column}): {reason}", inner)
 {
     public string Path { get; } = path;

@@ -6,7 +6,7 @@ namespace HAPostgres.Artifacts.Writing;
 /// <summary>
 /// The rendered files' hashes, as one more rendered file: with it the next build, the program and <c>sha256sum --check</c> see an edit.
 /// </summary>
-public static class ArtifactSums
+internal static class ArtifactSums
 {
     /// <summary>Lines in the form of sha256sum: hash, two blanks, path with forward slashes.</summary>
     public const string FileName = "artifacts.sha256";

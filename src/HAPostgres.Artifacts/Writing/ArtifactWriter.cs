@@ -7,7 +7,7 @@ namespace HAPostgres.Artifacts.Writing;
 /// anything else: the operator's own files stay, and so do secrets of older versions (<c>.env</c>, <c>tls/</c>) with the
 /// <c>.gitignore</c> that covers them.
 /// </summary>
-public static class ArtifactWriter
+internal static class ArtifactWriter
 {
     /// <summary>Inside the directory: the paths that the last run wrote.</summary>
     public const string ListFile = ".hapostgres-files";
@@ -88,4 +88,4 @@ public static class ArtifactWriter
 }
 
 /// <summary>What a run changed; paths relative to the directory.</summary>
-public sealed record WriteResult(IReadOnlyList<string> Written, IReadOnlyList<string> Deleted);
+internal sealed record WriteResult(IReadOnlyList<string> Written, IReadOnlyList<string> Deleted);

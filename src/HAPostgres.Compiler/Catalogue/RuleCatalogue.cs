@@ -4,7 +4,7 @@ using HAPostgres.Projects;
 namespace HAPostgres.Rules;
 
 /// <summary>All rules.</summary>
-public static class RuleCatalogue
+internal static class RuleCatalogue
 {
     internal static IReadOnlyList<Rule> Rules { get; } =
     [

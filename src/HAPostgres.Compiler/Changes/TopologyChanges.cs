@@ -12,7 +12,7 @@ namespace HAPostgres;
 /// cref="TopologyJson.Read"/>. A finished deployment leaves one; an interrupted one leaves two, of which the one that is not about to be
 /// deployed is the older state.
 /// </remarks>
-public static class TopologyChanges
+internal static class TopologyChanges
 {
     internal static IReadOnlyList<ChangeRule> Rules { get; } =
     [
@@ -77,7 +77,7 @@ public static class TopologyChanges
 /// <param name="Message">What changes, why that matters, and what to do instead.</param>
 /// <param name="Permission">The option of <c>deploy</c> that permits it ("--remove-members"); null where an error has to be
 /// corrected.</param>
-public sealed record ChangeFinding(RuleDescriptor Rule, string Message, string? Permission)
+internal sealed record ChangeFinding(RuleDescriptor Rule, string Message, string? Permission)
 {
     /// <summary>As <see cref="ManifestDiagnostic"/> says it, without a place: the fault lies between two manifests.</summary>
     internal EquatableArray<EquatableArray<ManifestEdit>> Advice { get; init; }

@@ -1,7 +1,7 @@
 namespace HAPostgres;
 
 /// <summary>What can go wrong around a manifest, before and after it is compiled. Shared by the generator and the build task.</summary>
-public static class BuildRules
+internal static class BuildRules
 {
     public static readonly RuleDescriptor InternalError = new("HAPG0000", "Internal error in HAPostgres", RuleSeverity.Error);
 

@@ -3,7 +3,7 @@ namespace HAPostgres;
 /// <summary>What is fixed about a rule: its id, what it is about, and how bad a violation is.</summary>
 /// <param name="Id">"HAPG" and four digits; the first names the family (see docs/rules/README.md).</param>
 /// <param name="Title">One line, without values.</param>
-public sealed record RuleDescriptor(string Id, string Title, RuleSeverity Severity)
+internal sealed record RuleDescriptor(string Id, string Title, RuleSeverity Severity)
 {
     /// <summary>
     /// Whether a manifest may suppress the rule, with a reason. Warnings, and errors about a worst case that may be known
@@ -22,7 +22,7 @@ public sealed record RuleDescriptor(string Id, string Title, RuleSeverity Severi
     public string PageIn(string directory) => directory.Length == 0 ? "" : new Uri(Path.Combine(directory, $"{Id}.md")).AbsoluteUri;
 }
 
-public enum RuleSeverity
+internal enum RuleSeverity
 {
     Warning,
     Error,

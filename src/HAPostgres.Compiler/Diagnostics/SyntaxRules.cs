@@ -1,7 +1,7 @@
 namespace HAPostgres;
 
 /// <summary>What is checked while a manifest is read. Everything else is a class of its own below Rules.</summary>
-public static class SyntaxRules
+internal static class SyntaxRules
 {
     public static readonly RuleDescriptor Syntax = new("HAPG0001", "The manifest is not valid JSON", RuleSeverity.Error);
 

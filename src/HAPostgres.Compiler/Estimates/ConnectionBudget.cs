@@ -1,7 +1,7 @@
 namespace HAPostgres;
 
 /// <summary>Who may hold how many of PostgreSQL's connections.</summary>
-public sealed record ConnectionBudget
+internal sealed record ConnectionBudget
 {
     /// <summary>Sessions beside the pool: clients of the proxy's ports, Patroni, monitoring. Our own figure.</summary>
     public const int Direct = 20;

@@ -1,7 +1,7 @@
 namespace HAPostgres;
 
 /// <summary>One thing that can break, and what follows from the settings.</summary>
-public sealed record FaultEstimate
+internal sealed record FaultEstimate
 {
     /// <summary>The fault, as the end of "when …".</summary>
     public required string Fault { get; init; }

@@ -1,7 +1,7 @@
 namespace HAPostgres;
 
 /// <summary>What a host has, and what is placed on it may use, in words.</summary>
-public sealed record HostBudget
+internal sealed record HostBudget
 {
     public required string Host { get; init; }
 

@@ -7,7 +7,7 @@ namespace HAPostgres;
 /// 25 s where it did not, with ttl 20). A lost process is Patroni's manual: loop_wait + primary_start_timeout + loop_wait, and loop_wait
 /// alone where that timeout is 0. Through the pool, PgBouncer's pause after a failed login comes on top.
 /// </remarks>
-public sealed record RecoveryEstimate
+internal sealed record RecoveryEstimate
 {
     /// <summary>Promotion itself, as Pigsty counts it.</summary>
     private static readonly Duration s_promotion = Duration.FromSeconds(2);

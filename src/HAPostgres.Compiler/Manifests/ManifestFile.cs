@@ -1,7 +1,7 @@
 namespace HAPostgres;
 
 /// <summary>The text of a manifest and where it came from.</summary>
-public sealed record ManifestFile(string Path, string Text)
+internal sealed record ManifestFile(string Path, string Text)
 {
     /// <summary>In characters. This is about four times the size of the Swarm config that stores the resolved manifest.</summary>
     internal const int MaxLength = 4_000_000;

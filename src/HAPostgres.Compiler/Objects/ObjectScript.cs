@@ -4,7 +4,7 @@ namespace HAPostgres.Objects;
 
 /// <summary>Steps as a script for psql: the same at the first start of a cluster and in every later deployment.</summary>
 /// <param name="isFirstStart">Whether there is no replica yet that could confirm a commit.</param>
-public sealed class ObjectScript(bool isFirstStart)
+internal sealed class ObjectScript(bool isFirstStart)
 {
     /// <summary>The psql variable with the statements that create the table hapostgres.outcome. The client runs the same ones.</summary>
     internal const string Outcomes = "create_outcomes";

@@ -1,7 +1,7 @@
 namespace HAPostgres.Objects;
 
 /// <summary>Names and values as SQL that psql reads spells them.</summary>
-public static class SqlText
+internal static class SqlText
 {
     public static string Name(string name) => $"\"{name.Replace("\"", "\"\"")}\"";
 

@@ -6,10 +6,10 @@ namespace HAPostgres;
 /// <param name="Name">The parameter.</param>
 /// <param name="Value">As postgresql.conf would spell it.</param>
 /// <param name="Origin">How the value is derived, or that the manifest states it.</param>
-public sealed record SizedParameter(string Name, string Value, string Origin);
+internal sealed record SizedParameter(string Name, string Value, string Origin);
 
 /// <summary>Where PostgreSQL's parameters came from, for people who read what was generated.</summary>
-public static class Sizing
+internal static class Sizing
 {
     internal const string FromManifest = "set in the manifest";
 

@@ -10,7 +10,7 @@ namespace HAPostgres;
 /// (<see cref="TopologyChanges"/>).
 /// </summary>
 /// <remarks>It walks the records themselves: a property added to the model cannot be forgotten here.</remarks>
-public static class TopologyJson
+internal static class TopologyJson
 {
     /// <returns>ASCII, with line ends of one character; the same for equal topologies, on every machine.</returns>
     public static string Write(ClusterTopology topology)
