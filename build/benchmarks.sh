@@ -46,7 +46,7 @@ project() { # FOLDER HAPOSTGRES-LINES
     <TargetFramework>net11.0</TargetFramework>
     <RootNamespace>Acme</RootNamespace>
     <Nullable>enable</Nullable>
-    <HAPostgresTasksAssembly>$root/src/HAPostgres.Build/bin/Release/net10.0/HAPostgres.Build.dll</HAPostgresTasksAssembly>
+    <HAPostgresTasksAssembly>$root/src/HAPostgres.Build/bin/Release/net11.0/HAPostgres.Build.dll</HAPostgresTasksAssembly>
   </PropertyGroup>
   $2
 </Project>
@@ -59,7 +59,7 @@ builds() {
   # shellcheck disable=SC2064 # The current folder.
   trap "rm -rf '$folder'" EXIT
   use="<ItemGroup>
-    <Reference Include=\"$root/src/HAPostgres.Build/bin/Release/net10.0/HAPostgres.Topology.dll\" />
+    <Reference Include=\"$root/src/HAPostgres.Build/bin/Release/net11.0/HAPostgres.Topology.dll\" />
     <Analyzer Include=\"$root/src/HAPostgres.Generator/bin/Release/netstandard2.0/HAPostgres.*.dll\" />
   </ItemGroup>
   <Import Project=\"$root/build/HAPostgres.props\" />

@@ -20,7 +20,7 @@ classes_of() { # PROJECT: the class patterns of all its lines
 }
 
 run_line() { # PROJECT [CLASS-PATTERN...]
-  local project=$1 classes=("${@:2}") filter=--filter-class folder=tests/HAPostgres.${1%:*}.Tests long=1
+  local project=$1 classes=("${@:2}") filter=--filter-class folder=tests/HAPostgres.$1.Tests
   case $project in
     Scenarios)
       dotnet "$qualification" "$part"
@@ -31,16 +31,12 @@ run_line() { # PROJECT [CLASS-PATTERN...]
       build/packages.sh --why "to test the status page" chromium || return
       dotnet build "$folder" || return
       ;;
-    *:*)
-      dotnet build "$folder" -p:Provider="${project#*:}" || return
-      long=0
-      ;;
   esac
   if ((${#classes[@]} == 0)); then
-    mapfile -t classes < <(classes_of "${project%:*}")
+    mapfile -t classes < <(classes_of "$project")
     filter=--filter-not-class
   fi
-  HAPOSTGRES_LONG_TESTS=$long HAPOSTGRES_CLUSTER_TESTS=1 \
+  HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_CLUSTER_TESTS=1 \
     dotnet test --no-build --project "$folder" "${options[@]}" ${classes[0]+"$filter"} "${classes[@]/#/*.}"
 }
 

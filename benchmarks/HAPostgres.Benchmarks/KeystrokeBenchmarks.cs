@@ -4,7 +4,6 @@ using HAPostgres.Generator;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
-using Microsoft.CodeAnalysis.Text;
 
 namespace HAPostgres.Benchmarks;
 
@@ -44,11 +43,11 @@ public class KeystrokeBenchmarks
 
     private sealed class ManifestText(string text) : AdditionalText
     {
-        private readonly SourceText _text = SourceText.From(text);
+        private readonly Microsoft.CodeAnalysis.Text.SourceText _text = Microsoft.CodeAnalysis.Text.SourceText.From(text);
 
         public override string Path => "/editor/cluster.hapg.json";
 
-        public override SourceText GetText(CancellationToken cancellationToken = default) => _text;
+        public override Microsoft.CodeAnalysis.Text.SourceText GetText(CancellationToken cancellationToken = default) => _text;
     }
 
     /// <summary>As build/HAPostgres.targets marks a manifest.</summary>

@@ -23,7 +23,7 @@ jobs:
       MANAGER: ssh://deploy@node1
       COMMIT: ${{ inputs.commit }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           repository: ${{ vars.MANIFEST_REPOSITORY }}
           ssh-key: ${{ secrets.MANIFEST_DEPLOY_KEY }}

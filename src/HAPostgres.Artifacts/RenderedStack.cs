@@ -1,7 +1,7 @@
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Artifacts.Patroni;
 using HAPostgres.Artifacts.Stack;
 using HAPostgres.Artifacts.Templates;
-using HAPostgres.Artifacts.Compose;
 
 namespace HAPostgres.Artifacts;
 

@@ -20,13 +20,12 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         HostsDataSource pool = session.Database.Pool;
         if (eventData.ConnectionId != session.Connection.ConnectionId)
         {
-            // The provider's connection to the administrative database. For a tenant, the provider has no data source with the password.
+            // The provider's connection to the administrative database.
             if (!session.UsesDataSource)
                 return result;
             using NpgsqlConnection template = pool.NewConnection();
             return InterceptionResult<DbConnection>.SuppressWithResult(template.CloneWith(eventData.ConnectionString!));
         }
-        HAPostgresOptionsExtension.SelectTenant(session.Connection, session.Database);
         return session.UsesDataSource ? InterceptionResult<DbConnection>.SuppressWithResult(pool.NewConnection()) : result;
     }
 

@@ -5,7 +5,7 @@ namespace HAPostgres.Client;
 
 /// <summary>
 /// Leaves the schema hapostgres out where the provider asks whether a database has tables: EnsureCreated makes none in one that has any.
-/// The class that asks is internal, and has another constructor in each version.
+/// The class that asks is internal.
 /// </summary>
 internal sealed class EnsureCreatedInterceptor : DbCommandInterceptor
 {

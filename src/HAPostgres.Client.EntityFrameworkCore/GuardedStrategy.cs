@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.EntityFrameworkCore.Storage;
-using Npgsql;
 
 namespace HAPostgres.Client;
 
@@ -12,9 +11,6 @@ namespace HAPostgres.Client;
 /// </summary>
 internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext context) : IExecutionStrategy
 {
-    /// <summary>Before version 11, the provider's default strategy wraps a transient failure in an InvalidOperationException.</summary>
-    private static readonly bool s_providerWraps = typeof(NpgsqlDbContextOptionsBuilderExtensions).Assembly.GetName().Version!.Major < 11;
-
     public static IExecutionStrategy Around(IExecutionStrategy strategy, ExecutionStrategyDependencies dependencies) =>
         // Aspire inspects the strategy without a context. RetriesOnFailure of an ExecutionStrategy is false while another one is running.
         dependencies.CurrentContext
@@ -24,8 +20,8 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
             : strategy;
 
     /// <summary>
-    /// EF Core reads this when it initializes the context, and then buffers query results. Versions 9 and later also reject migrations in a
-    /// transaction if it is true.
+    /// EF Core reads this when it initializes the context, and then buffers query results. It also rejects migrations in a transaction
+    /// if it is true.
     /// </summary>
     public bool RetriesOnFailure => context.GetService<IRelationalConnection>().CurrentTransaction is null;
 
@@ -67,7 +63,7 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
     /// <param name="isMigrator">Whether EF Core has opened the connection in advance. Otherwise, the work is one list of commands.</param>
     /// <param name="async">Whether to use asynchronous I/O.</param>
     /// <param name="cancel">Ends the work.</param>
-    public Task<T> MigrateAsync<T>(Func<CancellationToken, Task<T>> work, bool isMigrator, bool async, CancellationToken cancel)
+    private Task<T> MigrateAsync<T>(Func<CancellationToken, Task<T>> work, bool isMigrator, bool async, CancellationToken cancel)
     {
         var session = ContextSession.Of(context);
         if (session.Migration is { } running)
@@ -102,7 +98,7 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
             : new(session, OperationKind.Delegate, new(reused: context));
     }
 
-    /// <summary>Unless an outer strategy may retry, a transient failure has the same exception type as with <c>UseNpgsql</c>.</summary>
+    /// <summary>Runs an operation that cannot be retried.</summary>
     private static async Task<TResult> OnceAsync<TResult>(Func<CancellationToken, Task<TResult>> operation, CancellationToken cancel)
     {
         try
@@ -112,20 +108,6 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
         catch (Exception e) when (MissingMapping.Explain(e) is { } explained)
         {
             throw explained;
-        }
-        catch (Exception e)
-            when (s_providerWraps
-                && Attempt.Current is null
-                && ExecutionStrategy.Current is null
-                && ExecutionStrategy.CallOnWrappedException(e, static cause =>
-                    cause is NpgsqlException { IsTransient: true } or TimeoutException
-                )
-            )
-        {
-            throw new InvalidOperationException(
-                "A transient failure occurred in a transaction that cannot be retried. Use RunAsync to retry the whole transaction.",
-                e
-            );
         }
     }
 }

@@ -37,8 +37,7 @@ public static class HAPostgresDbContextExtensions
         Action<NpgsqlDbContextOptionsBuilder>? configure = null
     )
     {
-        // All tenants pass the same data source, because providers 8 and 9 build an internal service provider for each one.
-        options.UseNpgsql(database.Root.Pool.DataSource, npgsql =>
+        options.UseNpgsql(database.Pool.DataSource, npgsql =>
         {
             npgsql.ExecutionStrategy(dependencies => new FailoverStrategy(dependencies, database));
             configure?.Invoke(npgsql);

@@ -1,6 +1,5 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -23,23 +22,6 @@ internal sealed class HAPostgresOptionsExtension(HAPostgresDataSource database) 
         Decorate<IRelationalDatabaseCreator>(services, static (provider, creator) =>
             new DatabaseCreator(provider.GetRequiredService<RelationalDatabaseCreatorDependencies>(), creator)
         );
-        if (RetryingExecutor.IsNeeded)
-            Decorate<IMigrationCommandExecutor>(services, static (_, executor) => RetryingExecutor.Around(executor));
-        Decorate<IRelationalConnection>(services, static (provider, connection) =>
-        {
-            SelectTenant(
-                connection,
-                provider.GetRequiredService<IDbContextOptions>().FindExtension<HAPostgresOptionsExtension>()!.Database
-            );
-            return connection;
-        });
-    }
-
-    /// <summary>Replaces the connection string of the parent data source, which the provider was given, with that of the tenant.</summary>
-    public static void SelectTenant(IRelationalConnection connection, HAPostgresDataSource database)
-    {
-        if (database != database.Root && connection.ConnectionString == database.Root.Pool.DataSource.ConnectionString)
-            connection.ConnectionString = database.Pool.DataSource.ConnectionString;
     }
 
     public void Validate(IDbContextOptions options)

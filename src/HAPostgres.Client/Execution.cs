@@ -23,9 +23,8 @@ internal static class Execution
 
     public static Task CloseAsync(this NpgsqlConnection connection, bool async) => async ? connection.CloseAsync() : Run(connection.Close);
 
-    /// <summary>The asynchronous method of Npgsql 8 has another signature in later versions, so it cannot be called.</summary>
     public static Task ReloadTypesAsync(this NpgsqlConnection connection, bool async) =>
-        async ? Task.Run(connection.ReloadTypes) : Run(connection.ReloadTypes);
+        async ? connection.ReloadTypesAsync() : Run(connection.ReloadTypes);
 
     public static Task PrepareAsync(this NpgsqlBatch batch, bool async) => async ? batch.PrepareAsync() : Run(batch.Prepare);
 

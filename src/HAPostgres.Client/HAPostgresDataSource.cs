@@ -56,7 +56,7 @@ public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
     public HostsDataSource Replicas { get; }
 
     /// <summary>The data source that owns this one, or this one if it was not returned by <see cref="ForDatabase"/>.</summary>
-    internal HAPostgresDataSource Root { get; }
+    private HAPostgresDataSource Root { get; }
 
     internal MigrationLimits MigrationLimits { get; init; } = new();
 

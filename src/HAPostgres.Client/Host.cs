@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Sockets;
 using Npgsql;
 
 namespace HAPostgres.Client;
@@ -76,10 +75,6 @@ internal sealed class Host(string address, Func<NpgsqlConnection> probe, Action 
         catch (NpgsqlException e)
         {
             return !Failures.MayPass(e);
-        }
-        catch (Exception e) when (e is SocketException or TimeoutException)
-        {
-            return false;
         }
     }
 }

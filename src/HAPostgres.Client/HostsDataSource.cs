@@ -10,7 +10,6 @@ namespace HAPostgres.Client;
 public sealed class HostsDataSource : DbDataSource
 {
     private static readonly TimeSpan s_slowOpen = TimeSpan.FromSeconds(1);
-    private static readonly bool s_discardsUnsentBegin = typeof(NpgsqlConnection).Assembly.GetName().Version!.Major >= 11;
 
     private readonly Endpoint _endpoint;
     private readonly Log _log;
@@ -134,8 +133,6 @@ public sealed class HostsDataSource : DbDataSource
             catch (NpgsqlException e)
             {
                 await connection.CloseAsync(async).ConfigureAwait(false);
-                // A multi-host data source of Npgsql 8 reports a cancellation as the failure of each host.
-                cancel.ThrowIfCancellationRequested();
                 if (Owns(connection) && _endpoint.MissingSecret(e) is { } missing)
                     throw missing;
                 if (!Failures.IsPoolExhausted(e))
@@ -148,7 +145,7 @@ public sealed class HostsDataSource : DbDataSource
                 continue;
             }
             // A failure of this statement is not retried, because an enlisted connection cannot be replaced.
-            if (s_discardsUnsentBegin && IsEnlisted(connection))
+            if (IsEnlisted(connection))
                 await SendBeginAsync(connection, async, cancel).ConfigureAwait(false);
             return connection;
         }
@@ -158,7 +155,7 @@ public sealed class HostsDataSource : DbDataSource
         Transaction.Current is not null && new NpgsqlConnectionStringBuilder(connection.ConnectionString).Enlist;
 
     /// <summary>
-    /// Npgsql sends the BEGIN of an ambient transaction with the first statement. Npgsql 11 discards it if the connection is closed before
+    /// Npgsql sends the BEGIN of an ambient transaction with the first statement. It discards the BEGIN if the connection is closed before
     /// that, and the transaction's later statements then commit immediately.
     /// </summary>
     private static async Task SendBeginAsync(NpgsqlConnection connection, bool async, CancellationToken cancel)
@@ -189,11 +186,6 @@ public sealed class HostsDataSource : DbDataSource
         {
             Sources.ForgetHostStates();
             await connection.OpenAsync(async, cancel).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is SocketException or TimeoutException)
-        {
-            // Npgsql 8 does not wrap a failed name lookup.
-            throw new NpgsqlException($"Failed to connect to {connection.DataSource}: {e.Message}", e);
         }
         finally
         {

@@ -91,7 +91,7 @@ internal static class LibraryDataSources
             services.Any(static s =>
                 s.ServiceType == typeof(NpgsqlConnection)
                 && !s.IsKeyedService
-                && s.ImplementationFactory?.Target?.GetType().Assembly.GetName().Name == "Npgsql.DependencyInjection"
+                && s.ImplementationFactory?.Target?.GetType().Assembly.GetName().Name is "Npgsql" or "Npgsql.DependencyInjection"
             )
         )
             throw new InvalidOperationException(

@@ -47,7 +47,7 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
         // The connection broke earlier, and the application caught the exception.
         if (connection.State != ConnectionState.Open)
             throw Failures.NotCommitted(null);
-        Guid token = Token.New(DateTimeOffset.UtcNow);
+        Guid token = Guid.CreateVersion7();
         Exception? error = null;
         try
         {

@@ -159,7 +159,7 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
         }
     }
 
-    // Npgsql has no public access to its socket. These names are the same in versions 8 to 10.
+    // Npgsql has no public access to its socket.
 #pragma warning disable NPG9001
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Connector")]
     private static extern NpgsqlConnector? ConnectorOf(NpgsqlConnection connection);

@@ -11,7 +11,6 @@ internal sealed class Sources : IDisposable
 {
     private readonly Func<NpgsqlDataSourceBuilder> _configure;
     private readonly ConcurrentDictionary<string, Lazy<NpgsqlDataSource>> _others = new();
-    private readonly ConcurrentQueue<NpgsqlDataSource> _wrapped = new();
     private readonly CancellationTokenSource _disposed = new();
     private readonly Host[] _hosts;
     private readonly int _defaultPort;
@@ -22,7 +21,7 @@ internal sealed class Sources : IDisposable
     {
         _configure = configure;
         NpgsqlDataSourceBuilder builder = configure();
-        All = builder.ConnectionStringBuilder.Host?.Contains(',') == true ? BuildMultiHost(builder) : builder.Build();
+        All = builder.ConnectionStringBuilder.Host?.Contains(',') == true ? builder.BuildMultiHost() : builder.Build();
         _defaultPort = builder.ConnectionStringBuilder.Port;
         _hosts =
         [
@@ -46,7 +45,7 @@ internal sealed class Sources : IDisposable
     private IEnumerable<string> Addresses => _hosts.Select(static h => h.Address);
 
     private IEnumerable<NpgsqlDataSource> Created =>
-        _others.Values.Where(static s => s.IsValueCreated).Select(static s => s.Value).Prepend(All).Concat(_wrapped);
+        _others.Values.Where(static s => s.IsValueCreated).Select(static s => s.Value).Prepend(All);
 
     public bool Owns(NpgsqlConnection connection) =>
         All.ConnectionString == connection.ConnectionString || Created.Any(s => s.ConnectionString == connection.ConnectionString);
@@ -84,24 +83,8 @@ internal sealed class Sources : IDisposable
         {
             builder.ConnectionStringBuilder.Host = list;
             builder.ConnectionStringBuilder.LoadBalanceHosts &= balances;
-            return BuildMultiHost(builder);
-        });
-    }
-
-    /// <summary>Before version 10, Npgsql accepts Target Session Attributes for a connection, but not for a data source.</summary>
-    private NpgsqlDataSource BuildMultiHost(NpgsqlDataSourceBuilder builder)
-    {
-        if (
-            builder.ConnectionStringBuilder.TargetSessionAttributes is not { } target
-            || typeof(NpgsqlDataSource).Assembly.GetName().Version!.Major >= 10
-        )
             return builder.BuildMultiHost();
-        builder.ConnectionStringBuilder.TargetSessionAttributes = null;
-        NpgsqlMultiHostDataSource hosts = builder.BuildMultiHost();
-        _wrapped.Enqueue(hosts);
-        return hosts.WithTargetSession(
-            Enum.Parse<TargetSessionAttributes>(target.Replace("-", "", StringComparison.Ordinal), ignoreCase: true)
-        );
+        });
     }
 
     private NpgsqlConnection Probe(string address) =>
@@ -109,12 +92,9 @@ internal sealed class Sources : IDisposable
             {
                 NpgsqlConnectionStringBuilder text = builder.ConnectionStringBuilder;
                 (text.Host, text.TargetSessionAttributes, text.Pooling) = (address, null, false);
-                // Multiplexing requires a pool. Npgsql 11 has neither the keyword nor its property.
-                if (text.ContainsKey("Multiplexing"))
-                    text["Multiplexing"] = false;
                 (text.Timeout, text.CommandTimeout, text.CancellationTimeout) = (Host.ProbeSeconds, Host.ProbeSeconds, -1);
                 // Loading types is a query, which can wait for a busy pool.
-                text.ServerCompatibilityMode = ServerCompatibilityMode.NoTypeLoading;
+                builder.ConfigureTypeLoading(static types => types.EnableTypeLoading(false));
                 return builder.UsePhysicalConnectionInitializer(null, null).Build();
             })
             .CreateConnection();

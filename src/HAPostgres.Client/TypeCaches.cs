@@ -38,7 +38,7 @@ internal sealed class TypeCaches
                 await connection.OpenAsync(async, cancel).ConfigureAwait(false);
                 await cache.RefreshAsync(connection, async).ConfigureAwait(false);
             }
-            catch (Exception e) when (!Failures.IsPoolExhausted(e) && (Failures.MayPass(e) || e is System.Net.Sockets.SocketException))
+            catch (Exception e) when (!Failures.IsPoolExhausted(e) && Failures.MayPass(e))
             {
                 // The host is down, and Npgsql has discarded its connections. The initializer reloads the types for the next one.
             }

@@ -14,7 +14,6 @@ public sealed class PackageTests(PackedProjects packed)
     [LongFact]
     public void Packages_have_what_a_registry_shows() => PackageContents.AreComplete(_folder);
 
-    /// <summary>On each framework that is supported, with the Npgsql and Entity Framework of its year.</summary>
     [LongFact]
     public void An_application_has_the_client_and_nothing_of_the_deployment()
     {
@@ -28,10 +27,6 @@ public sealed class PackageTests(PackedProjects packed)
               </PropertyGroup>
               <ItemGroup>
                 <PackageVersion Include="HAPostgres.Client.EntityFrameworkCore;HAPostgres.Build" Version="{_version}" />
-                <PackageVersion Include="Npgsql.EntityFrameworkCore.PostgreSQL" Version="8.0.11" />
-                <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="9.0.4" Condition="'$(TargetFramework)' == 'net9.0'" />
-                <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="10.0.4" Condition="'$(TargetFramework)' == 'net10.0'" />
-                <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="11.0.0" Condition="'$(TargetFramework)' == 'net11.0'" />
               </ItemGroup>
             </Project>
             """
@@ -42,7 +37,7 @@ public sealed class PackageTests(PackedProjects packed)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFrameworks>net8.0;net9.0;net10.0;net11.0</TargetFrameworks>
+                <TargetFramework>net11.0</TargetFramework>
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
@@ -54,7 +49,7 @@ public sealed class PackageTests(PackedProjects packed)
               </PropertyGroup>
               <ItemGroup>
                 <HAPostgresManifest Include="../infra/cluster.hapg.json" />
-                <PackageReference Include="HAPostgres.Client.EntityFrameworkCore;Npgsql.EntityFrameworkCore.PostgreSQL" />
+                <PackageReference Include="HAPostgres.Client.EntityFrameworkCore" />
                 <PackageReference Include="HAPostgres.Build" PrivateAssets="all" />
               </ItemGroup>
             </Project>
@@ -73,12 +68,8 @@ public sealed class PackageTests(PackedProjects packed)
 
         _folder.Run("build", "web").Succeeded();
 
-        foreach (string framework in new[] { "net8.0", "net9.0", "net10.0", "net11.0" })
-        {
-            OnlyOfTheClient($"web/bin/Debug/{framework}", "HAPostgres.Client.EntityFrameworkCore.dll");
-            string output = _folder.Run("--roll-forward", "Major", $"web/bin/Debug/{framework}/web.dll").Succeeded().Output;
-            Assert.Matches("Database=shop.* True", output);
-        }
+        OnlyOfTheClient("web/bin/Debug/net11.0", "HAPostgres.Client.EntityFrameworkCore.dll");
+        Assert.Matches("Database=shop.* True", _folder.Run("web/bin/Debug/net11.0/web.dll").Succeeded().Output);
         Assert.Empty(_folder.FilesBelow("infra/artifacts"));
     }
 
@@ -92,7 +83,7 @@ public sealed class PackageTests(PackedProjects packed)
             $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net8.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <RootNamespace>Acme</RootNamespace>
                 <HAPostgresRender>false</HAPostgresRender>
               </PropertyGroup>
@@ -164,7 +155,7 @@ public sealed class PackageTests(PackedProjects packed)
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="Microsoft.Extensions.Hosting" Version="8.0.1" />
+                <PackageReference Include="Microsoft.Extensions.Hosting" Version="11.0.1" />
                 <PackageReference Include="HAPostgres.Client" Version="{_version}" />
                 <PackageReference Include="HAPostgres.Build" Version="{_version}" PrivateAssets="all" />
               </ItemGroup>
@@ -264,7 +255,6 @@ public sealed class PackageTests(PackedProjects packed)
         Assert.DoesNotContain(files, static f => Path.GetExtension(f) is ".sh" or ".yml" or ".txt");
     }
 
-    /// <summary>The project has the framework and the Npgsql of earlier releases. The tests of the templates cover the current ones.</summary>
     [LongFact]
     public void A_stranger_s_project_builds_renders_and_runs_with_the_packages_alone()
     {
@@ -274,8 +264,7 @@ public sealed class PackageTests(PackedProjects packed)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
-                <RollForward>Major</RollForward>
+                <TargetFramework>net11.0</TargetFramework>
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
@@ -284,7 +273,6 @@ public sealed class PackageTests(PackedProjects packed)
               <ItemGroup>
                 <PackageReference Include="HAPostgres" Version="{_version}" />
                 <PackageReference Include="HAPostgres.Testing" Version="{_version}" />
-                <PackageReference Include="Npgsql" Version="10.0.3" />
                 <PackageReference Include="HAPostgres.Build" Version="{_version}" PrivateAssets="all" />
               </ItemGroup>
             </Project>
@@ -307,11 +295,11 @@ public sealed class PackageTests(PackedProjects packed)
         Assert.True(_folder.Has("app/artifacts/orders/docker-compose.infra.yml"));
         Assert.Contains(
             "patroni-b 3 Host=a,b,c;Port=6432;",
-            _folder.Run("app/bin/Debug/net10.0/app.dll", "where").Succeeded().Output,
+            _folder.Run("app/bin/Debug/net11.0/app.dll", "where").Succeeded().Output,
             StringComparison.Ordinal
         );
         // The files and the program fit; only an engine is missing.
-        Outcome deploy = _folder.Run("app/bin/Debug/net10.0/app.dll", "deploy", "--host", "unix:///nonexistent/docker.sock");
+        Outcome deploy = _folder.Run("app/bin/Debug/net11.0/app.dll", "deploy", "--host", "unix:///nonexistent/docker.sock");
         Assert.Equal(4, deploy.ExitCode);
         Assert.Contains("/nonexistent/docker.sock", deploy.Output, StringComparison.Ordinal);
 

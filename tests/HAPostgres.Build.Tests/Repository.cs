@@ -9,7 +9,7 @@ internal static class Repository
 
     public static string Configuration { get; } = Metadata("Configuration");
 
-    public static string Tasks { get; } = Output("HAPostgres.Build", "net10.0");
+    public static string Tasks { get; } = Output("HAPostgres.Build", "net11.0");
 
     public static string Generator { get; } = Output("HAPostgres.Generator", "netstandard2.0");
 

@@ -10,7 +10,6 @@ namespace HAPostgres.Build;
 public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposable
 {
     private const int Requests = 30;
-    private const string Provider = "Npgsql.EntityFrameworkCore.PostgreSQL";
 
     /// <summary>A DNS label has at most 63 characters, so the resolver rejects this name without sending a query.</summary>
     private static readonly string s_unresolvable = $"{new string('x', 64)}.invalid";
@@ -18,19 +17,11 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     private readonly ThrowAwayFolder _folder = packed.Folder;
     private readonly LocalPostgres _postgres = new();
 
-    [LongTheory]
-    [InlineData("8.0.11")]
-    [InlineData("9.0.4")]
-    [InlineData("10.0.4")]
-    [InlineData("11.0.0")]
-    public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
+    [LongFact]
+    public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve()
     {
         Assert.Throws<SocketException>(static () => Dns.GetHostAddresses(s_unresolvable));
-        string project = Create($"npgsql-{npgsql}");
-        _folder.Write(
-            $"{project}/Directory.Build.targets",
-            $"""<Project><ItemGroup><PackageReference Update="{Provider}" Version="[{npgsql}]" /></ItemGroup></Project>"""
-        );
+        string project = Create("requests");
         Build(project);
 
         await ServeRequests(project, $"127.0.0.1:{TestPorts.Reserve()}");

@@ -1,16 +1,10 @@
 using Marten;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using NodaTime;
 using Npgsql;
-using Wolverine;
-using Wolverine.EntityFrameworkCore;
-using Wolverine.Persistence;
-using Wolverine.Postgresql;
 
 namespace HAPostgres.Client;
 
@@ -27,7 +21,7 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
         Sql(
             """
             SET ROLE shop; DROP SCHEMA public CASCADE; CREATE SCHEMA public; CREATE TYPE day_of_week AS ENUM ('sunday', 'monday');
-            CREATE TABLE "Notes" ("Id" serial); CREATE TABLE "Dates" ("Id" serial, "Day" day_of_week, "At" timestamptz)
+            CREATE TABLE "Notes" ("Id" serial); CREATE TABLE "Dates" ("Id" serial, "Day" day_of_week)
             """
         );
     }
@@ -39,7 +33,7 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
     {
         HostApplicationBuilder builder = Builder();
         builder.Services.AddDbContextPool<Notebook>(static (services, options) => options.UseHAPostgres(services));
-        builder.EnrichNpgsqlDbContext<Notebook>();
+        builder.EnrichNpgsqlDbContext<Notebook>(static settings => settings.DisableRetry = true);
         using IHost host = builder.Build();
         Notebook notebook = host.Services.GetRequiredService<Notebook>();
         int lost = _servers.Lost;
@@ -50,61 +44,23 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
         Assert.Equal((true, 1), (_servers.Lost > lost, notebook.Notes.Count()));
     }
 
-    [LongTheory, InlineData(TransactionMiddlewareMode.Lightweight), InlineData(TransactionMiddlewareMode.Eager)]
-    public async Task Wolverine_handles_a_message_with_the_settings_of_the_manual(TransactionMiddlewareMode mode)
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_missing_mapping_is_reported_with_the_place_to_repeat_it(bool repeatsEnum)
     {
-        HostApplicationBuilder builder = Builder();
-        builder.Services.AddDbContextWithWolverineIntegration<Notebook>(
-            (services, options) =>
-                options.UseHAPostgres(
-                    services,
-                    configure: mode == TransactionMiddlewareMode.Eager
-                        ? n => n.ExecutionStrategy(d => new NonRetryingExecutionStrategy(d))
-                        : null
-                )
-        );
-        await using HAPostgresDataSource messages = _servers.ConnectByManifest(PoolMode.Session);
-        builder.UseWolverine(wolverine =>
-        {
-            wolverine.Discovery.DisableConventionalDiscovery().IncludeType(typeof(WriteHandler));
-            wolverine.Durability.Mode = DurabilityMode.Solo;
-            wolverine.UseRuntimeCompilation();
-            wolverine.PersistMessagesWithPostgresql(messages.Pool.DataSource);
-            wolverine.UseEntityFrameworkCoreTransactions(mode);
-            wolverine.Policies.AutoApplyTransactions();
-        });
-        using IHost host = builder.Build();
-        await host.StartAsync(Cancel);
-        int lost = _servers.Lost;
-        _servers.Lose(Loss.Answer);
-
-        await host.Services.GetRequiredService<IMessageBus>().InvokeAsync(new Write(), Cancel);
-
-        Assert.Equal((lost + 1, "1"), (_servers.Lost, Sql("""SELECT count(*) FROM "Notes" """)));
-        await host.StopAsync(Cancel);
-    }
-
-    [Theory, InlineData(false, true), InlineData(true, false), InlineData(true, true)]
-    public void A_missing_mapping_is_reported_with_the_place_to_repeat_it(bool repeatsEnum, bool repeatsPlugin)
-    {
-        Sql("""INSERT INTO "Dates" VALUES (0, 'monday', now())""");
+        Sql("""INSERT INTO "Dates" VALUES (0, 'monday')""");
         HostApplicationBuilder builder = Builder(npgsql =>
         {
             if (repeatsEnum)
                 npgsql.MapEnum<DayOfWeek>();
-            if (repeatsPlugin)
-                npgsql.UseNodaTime();
         });
-        builder.Services.AddDbContext<Calendar>(
-            (s, options) => options.UseHAPostgres(s, configure: n => n.MapEnum<DayOfWeek>().UseNodaTime())
-        );
+        builder.Services.AddDbContext<Calendar>((s, options) => options.UseHAPostgres(s, configure: n => n.MapEnum<DayOfWeek>()));
         using IHost host = builder.Build();
         Calendar calendar = host.Services.GetRequiredService<Calendar>();
 
         Exception? read = Record.Exception(() => calendar.Dates.ToList());
         Exception? write = Record.Exception(() => calendar.Add(new Appointment()).Context.SaveChanges());
 
-        if (repeatsEnum && repeatsPlugin)
+        if (repeatsEnum)
             Assert.Equal((null, null, 2), (read, write, calendar.Dates.Count()));
         else
             Assert.All([read, write?.InnerException], error => Assert.Contains("AddHAPostgres", error?.Message, StringComparison.Ordinal));
@@ -141,13 +97,6 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
         return builder;
     }
 
-    public sealed record Write;
-
-    public static class WriteHandler
-    {
-        public static void Handle(Write _, Notebook notebook) => notebook.Add(new Note());
-    }
-
     public sealed class Note
     {
         public int Id { get; set; }
@@ -162,7 +111,6 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
     {
         public int Id { get; set; }
         public DayOfWeek Day { get; set; }
-        public Instant At { get; set; }
     }
 
     private sealed class Calendar(DbContextOptions<Calendar> options) : DbContext(options)

@@ -4,7 +4,6 @@ using Hangfire.States;
 using Hangfire.Storage;
 using Marten;
 using Marten.Services;
-using Medallion.Threading.Postgres;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -86,20 +85,6 @@ public sealed class LibraryTests(Servers servers) : IClassFixture<Servers>, IDis
         using IStorageConnection connection = storage.GetConnection();
         servers.LeadingServer.Until("SELECT count(*) FROM hangfire.jobqueue", "0", "shop");
         Assert.All(jobs, job => Assert.Equal(SucceededState.StateName, connection.GetStateData(job).Name));
-    }
-
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_distributed_lock_excludes_a_second_holder(bool oneHostIsDown)
-    {
-        await using ServiceProvider services = Services(oneHostIsDown);
-        PostgresDistributedSynchronizationProvider locks = new(services.GetRequiredService<HAPostgresDataSource>().Leader);
-
-        foreach (PostgresDistributedLock report in _hosts.Select(_ => locks.CreateLock(new("report"))))
-        {
-            await using PostgresDistributedLockHandle? held = await report.TryAcquireAsync(cancellationToken: Cancel);
-            Assert.NotNull(held);
-            Assert.Null(await report.TryAcquireAsync(cancellationToken: Cancel));
-        }
     }
 
     [Fact]

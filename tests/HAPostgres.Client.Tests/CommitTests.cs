@@ -228,12 +228,15 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         await using HAPostgresDataSource shop = servers.Connect();
-        (Guid kept, Guid deleted) = (Token.New(DateTimeOffset.UtcNow.AddHours(-2)), Token.New(DateTimeOffset.UtcNow.AddHours(-2)));
+        (Guid kept, Guid deleted) = (
+            Guid.CreateVersion7(DateTimeOffset.UtcNow.AddHours(-2)),
+            Guid.CreateVersion7(DateTimeOffset.UtcNow.AddHours(-2))
+        );
         await shop.RunAsync($"INSERT INTO hapostgres.outcome VALUES ('{kept}', true)");
 
         Assert.True(await shop.ResolveAsync(kept, cancel));
         await Assert.ThrowsAsync<CommitOutcomeUnknownException>(() => shop.ResolveAsync(deleted, cancel));
-        Assert.False(await shop.ResolveAsync(Token.New(DateTimeOffset.UtcNow.AddMinutes(-50)), cancel));
+        Assert.False(await shop.ResolveAsync(Guid.CreateVersion7(DateTimeOffset.UtcNow.AddMinutes(-50)), cancel));
     }
 
     [Theory, InlineData(PoolMode.Transaction, 1L), InlineData(PoolMode.Session, 0L)]

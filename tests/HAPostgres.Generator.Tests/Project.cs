@@ -4,7 +4,6 @@ using System.Text;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
-using Microsoft.CodeAnalysis.Text;
 using Xunit;
 
 namespace HAPostgres.Generator;
@@ -68,8 +67,8 @@ internal sealed class Project
     {
         public override string Path => path;
 
-        public override SourceText? GetText(CancellationToken cancellationToken = default) =>
-            text is null ? null : SourceText.From(text, encoding);
+        public override Microsoft.CodeAnalysis.Text.SourceText? GetText(CancellationToken cancellationToken = default) =>
+            text is null ? null : Microsoft.CodeAnalysis.Text.SourceText.From(text, encoding);
     }
 
     private sealed class Options(Dictionary<AdditionalText, Dictionary<string, string>> files, string rootNamespace)

@@ -1,6 +1,6 @@
 using System.Globalization;
-using HAPostgres.Artifacts.Shared;
 using HAPostgres.Artifacts.Compose;
+using HAPostgres.Artifacts.Shared;
 
 namespace HAPostgres.Artifacts.Stack;
 

@@ -1,5 +1,5 @@
-using HAPostgres.Artifacts.Monitoring;
 using HAPostgres.Artifacts.Compose;
+using HAPostgres.Artifacts.Monitoring;
 
 namespace HAPostgres.Artifacts.Stack;
 

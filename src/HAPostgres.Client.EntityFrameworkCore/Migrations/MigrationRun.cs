@@ -78,15 +78,13 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
         }
     }
 
-    /// <summary>Applies one migration. EF Core 9 keeps its transaction open for the next migration and the seeder.</summary>
+    /// <summary>Applies one migration, or the commands that a seeder has generated.</summary>
     public async Task<T> ApplyAsync<T>(Func<CancellationToken, Task<T>> work, bool async, CancellationToken cancel)
     {
         _maySeed = _isSeeding;
         T result = await work(cancel).ConfigureAwait(false);
         if (!session.HasTransaction)
             _isPartlyApplied = false;
-        else if (_hasSeeder && session.Transaction?.Migration is { } transaction)
-            await transaction.RemoveLockTimeoutAsync(async, cancel).ConfigureAwait(false);
         NoteIdle();
         if (_hasSeeder)
             await session.ThrowIfSessionWasLostAsync(async).ConfigureAwait(false);
@@ -116,10 +114,8 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
             throw new InvalidOperationException("Another instance has applied a migration.");
     }
 
-    /// <summary>These public properties exist since EF Core 9.</summary>
     private static bool HasSeeder(DbContext context) =>
-        context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>() is { } options
-        && Array.Exists(["Seeder", "AsyncSeeder"], name => typeof(CoreOptionsExtension).GetProperty(name)?.GetValue(options) is not null);
+        context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>() is { Seeder: not null } or { AsyncSeeder: not null };
 
     private static bool IsBlocked(Exception error) => error is PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable };
 
@@ -152,14 +148,14 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
             _longAttempts++;
     }
 
-    /// <summary>Since EF Core 9, wraps a transient error to report the state of the migration. No outer strategy may retry it.</summary>
+    /// <summary>Wraps a transient error to report the state of the migration. No outer strategy may retry it.</summary>
     private Exception Final(Exception error)
     {
         bool isTransient =
             Failures.MayPass(error)
             || ExecutionStrategy.CallOnWrappedException(error, static e => e is NpgsqlException { IsTransient: true });
         Failures.MarkFinal(error);
-        if (!isTransient || (RetryingExecutor.IsNeeded && !IsBlocked(error)))
+        if (!isTransient)
             return error;
         string state =
             _isPartlyApplied ? "The migration may be partly applied. Check its statements before you migrate again."

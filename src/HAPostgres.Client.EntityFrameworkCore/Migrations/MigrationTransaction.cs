@@ -25,7 +25,7 @@ internal sealed class MigrationTransaction(ContextSession session)
     private TimeSpan _duration;
     private (TimeSpan Duration, string Text) _slowest;
 
-    /// <summary>The quoted name of the history table, once EF Core 9 or later has locked it.</summary>
+    /// <summary>The quoted name of the history table, once EF Core has locked it.</summary>
     public string? History { get; set; }
 
     public bool HasLockTimeout => _lockTimeout is not null;
@@ -62,7 +62,7 @@ internal sealed class MigrationTransaction(ContextSession session)
         }
     }
 
-    public async Task RemoveLockTimeoutAsync(bool async, CancellationToken cancel)
+    private async Task RemoveLockTimeoutAsync(bool async, CancellationToken cancel)
     {
         if (_lockTimeout is not null)
             await QueryAsync(ResetLockTimeout, [_lockTimeout], async, cancel).ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal sealed class EntrySnapshot
         if (State == EntityState.Unchanged && isDetected)
             return;
         _properties = [.. Properties().Select(p => PropertySnapshot.Pending(p, hasOriginal: State != EntityState.Added))];
-        _modifiedCollections = [.. ComplexCollections(entry, entry.ComplexProperties).Where(static c => c.IsModified)];
+        _modifiedCollections = [.. ComplexCollections().Where(static c => c.IsModified)];
     }
 
     public EntityEntry Entry { get; }
@@ -38,7 +38,7 @@ internal sealed class EntrySnapshot
 
     public bool IsJoin => Entry.Metadata.GetForeignKeys().Any(static key => key.GetReferencingSkipNavigations().Any());
 
-    public bool HasComplexValues => Entry.ComplexProperties.Any() || ComplexCollections(Entry, []).Any();
+    public bool HasComplexValues => Entry.ComplexProperties.Any() || Entry.ComplexCollections.Any();
 
     /// <summary>Restores the values other than keys and navigations.</summary>
     public void RestoreValues() => _entity.Restore(upTo: FieldKind.Mutable);
@@ -65,11 +65,7 @@ internal sealed class EntrySnapshot
         bool isStored = State is EntityState.Modified or EntityState.Unchanged;
         Entry.State = isStored ? EntityState.Unchanged : State;
         // EF Core counts such an entry as changed twice, so HasChanges would remain true after SaveChanges.
-        if (
-            isStored
-            && Entry.State != EntityState.Unchanged
-            && ComplexCollections(Entry, Entry.ComplexProperties).Any(static c => c.IsModified)
-        )
+        if (isStored && Entry.State != EntityState.Unchanged && ComplexCollections().Any(static c => c.IsModified))
             throw new InvalidOperationException("The entry of an entity with a complex collection cannot be tracked again.");
     }
 
@@ -113,11 +109,11 @@ internal sealed class EntrySnapshot
         : property.IsTemporary ? property.Metadata.Sentinel
         : property.CurrentValue;
 
-    /// <summary>The public property <c>ComplexCollections</c> exists since EF Core 10.</summary>
-    private static IEnumerable<MemberEntry> ComplexCollections(object owner, IEnumerable<ComplexPropertyEntry> nested) =>
-        (owner.GetType().GetProperty("ComplexCollections")?.GetValue(owner) as IEnumerable<MemberEntry> ?? []).Concat(
-            nested.SelectMany(static c => ComplexCollections(c, c.ComplexProperties))
-        );
+    private IEnumerable<MemberEntry> ComplexCollections() =>
+        Entry.ComplexCollections.Concat(Entry.ComplexProperties.SelectMany(ComplexCollections));
+
+    private static IEnumerable<MemberEntry> ComplexCollections(ComplexPropertyEntry complex) =>
+        complex.ComplexCollections.Concat(complex.ComplexProperties.SelectMany(ComplexCollections));
 
     private IEnumerable<PropertyEntry> Properties() => Entry.Properties.Concat(Entry.ComplexProperties.SelectMany(Properties));
 

@@ -32,7 +32,7 @@ internal static class ApplicationStack
         if (context.Options.Json)
             context.Report.Json(fragment);
         else
-            await Console.Out.WriteAsync(YamlText.Of(fragment));
+            await Console.Out.WriteAsync(YamlText.Of(fragment), cancel);
         return ExitCode.Success;
     }
 

@@ -135,7 +135,7 @@ internal sealed class DevCommand(ClusterTopology? compiled)
         report.Line("applications", $"projects with the UserSecretsId {id} use it in the Development environment");
         // The console would wrap the lines, which breaks copying.
         foreach ((string database, string text) in strings)
-            await report.Console.Profile.Out.Writer.WriteLineAsync($"{database}: {text}");
+            await report.Console.Profile.Out.Writer.WriteLineAsync($"{database}: {text}", cancel);
         report.Json(
             new
             {
@@ -187,7 +187,7 @@ internal sealed class DevCommand(ClusterTopology? compiled)
                     "Run 'dev up'."
                 );
             // Standard output belongs to the command.
-            await Console.Error.WriteLineAsync($"Using the development cluster {session.Name}.");
+            await Console.Error.WriteLineAsync($"Using the development cluster {session.Name}.", cancel);
             // Log lines are not advice.
             if (parsed.CommandResult.Command.Name != LogsCommand.Definition.Name)
                 report.Translate = DevAdvice.Translate;

@@ -37,7 +37,7 @@ internal static class PlanCommand
         new WorkflowRunner(context).Preview(steps, first: 1);
         context.Report.Line("plan", PlanText.Summary(plan));
         if (context.Options.Json)
-            await Console.Out.WriteLineAsync(PlanJson.Of(context.Topology, plan, steps));
+            await Console.Out.WriteLineAsync(PlanJson.Of(context.Topology, plan, steps), cancel);
         // Without having seen all of it, "no change" would be a guess that a pipeline takes for a fact.
         return !plan.IsEmpty ? ExitCode.ChangesPending
             : plan.Unseen.Count > 0 ? ExitCode.Failed

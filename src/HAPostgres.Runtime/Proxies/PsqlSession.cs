@@ -29,7 +29,7 @@ internal static class PsqlSession
             ways.RemoveAt(0);
         // On standard error, because standard output belongs to psql.
         if (Caution(topology, user, database) is { } caution)
-            await Console.Error.WriteLineAsync(caution);
+            await Console.Error.WriteLineAsync(caution, cancel);
         ProcessStartInfo start =
             topology.IsDevelopment && !IsInstalled
                 ? await InContainerAsync(context, request, user, database, cancel)

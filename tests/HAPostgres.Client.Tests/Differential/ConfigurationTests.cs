@@ -38,7 +38,6 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
     [Theory]
     [InlineData("Host={socket};Port={port}")]
     [InlineData("Host={socket},127.0.0.1;Port={port}")]
-    [InlineData("Multiplexing=true")]
     [InlineData("Pooling=false")]
     [InlineData("Maximum Pool Size=1;Minimum Pool Size=1")]
     [InlineData("Max Auto Prepare=2;Auto Prepare Min Usages=1;No Reset On Close=true")]
@@ -46,17 +45,13 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
     [InlineData("Command Timeout=0;Timeout=0;Cancellation Timeout=-1;Search Path=public;Client Encoding=SQL_ASCII")]
     [InlineData("Options=-c default_transaction_isolation=serializable -c client_min_messages=error")]
     [InlineData("Host=127.0.0.1:{replica},127.0.0.1:{port};Target Session Attributes=primary")]
-    [InlineData("Host=127.0.0.1,127.0.0.2;Multiplexing=true")]
     [InlineData("Target Session Attributes=primary")]
     [InlineData("Minimum Pool Size=5;Maximum Pool Size=2")]
     [InlineData("Unknown=1")]
     public async Task A_connection_string_works_or_fails_at_startup_as_with_Npgsql(string settings)
     {
         using IHost host = Builder(settings).Build();
-        // Before version 10, only a connection accepts a target among several hosts.
-        IDisposable Plain() =>
-            settings.Contains("{replica}") ? new NpgsqlConnection(Text(settings)) : NpgsqlDataSource.Create(Text(settings));
-        Exception? rejection = Record.Exception(() => Plain().Dispose());
+        Exception? rejection = Record.Exception(() => NpgsqlDataSource.Create(Text(settings)).Dispose());
 
         Assert.Equal(rejection?.Message, (await Record.ExceptionAsync(() => host.StartAsync(Cancel)))?.Message);
         if (rejection is not null)

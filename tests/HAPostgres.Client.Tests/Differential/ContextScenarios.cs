@@ -13,9 +13,7 @@ namespace HAPostgres.Client.Differential;
 /// <summary>EF Core without a transaction of the application.</summary>
 internal static class ContextScenarios
 {
-    private static readonly bool s_providerWraps = typeof(DbContext).Assembly.GetName().Version!.Major < 11;
-    private static readonly string s_timeout = $"{(s_providerWraps ? "InvalidOperationException" : "NpgsqlException")} timeout";
-
+    private const string TimedOut = "NpgsqlException timeout";
     private const string Scratch = "Database=scratch";
 
     // csharpier-ignore
@@ -72,13 +70,13 @@ internal static class ContextScenarios
         {
             db.Database.SetCommandTimeout(1);
             return db.Database.SqlQueryRaw<string>("SELECT pg_sleep(60)::text").ToListAsync();
-        })) { Throws = s_timeout, Instead = s_providerWraps ? null : "increase the command timeout" },
+        })) { Throws = TimedOut, Instead = "increase the command timeout" },
         new("Query with a command timeout in a transaction", WithStore(async (_, db) =>
         {
             await using var transaction = await db.Database.BeginTransactionAsync();
             db.Database.SetCommandTimeout(1);
             await db.Database.SqlQueryRaw<string>("SELECT pg_sleep(60)::text").ToListAsync();
-        })) { Throws = s_timeout },
+        })) { Throws = TimedOut },
         Survivor("ExecuteUpdate", WithStore(async (app, db) => app.Result = await db.Increment())),
         Survivor("ExecuteDelete", WithStoreSync((app, db) => app.Result = db.Items.Where(i => i.Amount > 1).ExecuteDelete())),
         new("ExecuteUpdate after a failed ExecuteUpdate", WithStore(async (_, db) =>

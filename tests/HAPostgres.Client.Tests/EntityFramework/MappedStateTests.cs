@@ -20,13 +20,11 @@ public sealed class MappedStateTests(Servers servers) : StoreTests(servers)
         ["struct"] = (_, p) => p.Size = new(p.Size.Width + 1),
         ["delete"] = (db, p) => db.Remove(p),
         ["add"] = (db, _) => db.Add(new Parcel { Count = 100 }),
-#if EF10_OR_GREATER
         ["optional from null"] = (_, p) => p.Sender = new() { Name = p.Sender?.Name + "s", Floor = 1 },
         ["optional to null"] = (_, p) => p.Receiver = null,
         ["collection item"] = (_, p) => p.Stops[0].Name += "!",
         ["collection addition"] = (_, p) => p.Stops.Add(new() { Name = "new" }),
         ["collection removal"] = (_, p) => p.Stops.RemoveAt(0),
-#endif
     };
 
     public static TheoryData<string> Changes => [.. s_changes.Keys];
@@ -93,11 +91,9 @@ public sealed class MappedStateTests(Servers servers) : StoreTests(servers)
                 );
             parcel.OwnsMany(p => p.Prices).ToJson();
             parcel.ComplexProperty(p => p.Size);
-#if EF10_OR_GREATER
             parcel.ComplexProperty(p => p.Sender);
             parcel.ComplexProperty(p => p.Receiver);
             parcel.ComplexCollection(p => p.Stops, stops => stops.ToJson());
-#endif
         }
     }
 
@@ -109,11 +105,9 @@ public sealed class MappedStateTests(Servers servers) : StoreTests(servers)
         public Dictionary<string, Address> Notes { get; set; } = new() { ["a"] = new() };
         public List<Price> Prices { get; set; } = [];
         public Size Size { get; set; }
-#if EF10_OR_GREATER
         public Place? Sender { get; set; }
         public Place? Receiver { get; set; } = new() { Name = "r", Floor = 2 };
         public List<Place> Stops { get; set; } = [new() { Name = "a" }, new() { Name = "b" }, new() { Name = "c" }];
-#endif
     }
 
     private readonly record struct Size(int Width);

@@ -11,8 +11,6 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
 {
     private const string Transactional = "20260102000000_Alter";
 
-    private static bool IsVersion8 => typeof(DbContext).Assembly.GetName().Version!.Major == 8;
-
     private string Waiting => Sql("SELECT count(*) FROM pg_locks WHERE NOT granted");
 
     private string LockTimeouts => Sql("SELECT string_agg(value, ' ' ORDER BY id) FROM timeouts");
@@ -73,7 +71,6 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
     [Fact]
     public async Task Instances_that_queue_for_the_history_table_apply_each_migration_once()
     {
-        Assert.SkipWhen(IsVersion8, "EF Core 8 does not lock the history table");
         await MigrateAsync(Database, Migration.InitialDatabase);
         Task[] instances;
         await using (await HoldAsync("\"__EFMigrationsHistory\""))

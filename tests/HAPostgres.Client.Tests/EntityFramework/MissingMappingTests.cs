@@ -20,7 +20,6 @@ public sealed class MissingMappingTests(Servers servers) : StoreTests(servers)
         });
     }
 
-#if EF10_OR_GREATER
     [Theory, InlineData(false), InlineData(true)]
     public void Advice_keeps_the_type_of_the_exception(bool hasDetailedErrors)
     {
@@ -34,5 +33,4 @@ public sealed class MissingMappingTests(Servers servers) : StoreTests(servers)
         Assert.IsType(hasDetailedErrors ? typeof(InvalidOperationException) : typeof(InvalidCastException), error);
         Assert.Contains("AddHAPostgres", error.Message, StringComparison.Ordinal);
     }
-#endif
 }

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace HAPostgres.Client.Differential.Migrating;
 
-/// <summary>Disturbs each statement of mixed migrations with a seeder. EF Core 8 has no seeder.</summary>
+/// <summary>Disturbs each statement of mixed migrations with a seeder.</summary>
 [Trait("Category", "LocalServer")]
 public sealed class EveryStatementTests(Servers servers) : IClassFixture<Servers>
 {

@@ -57,10 +57,6 @@ public sealed class LockTests(Servers servers) : IClassFixture<Servers>
     [Theory, MemberData(nameof(Setups))]
     public async Task A_short_conflict_does_not_fail_or_change_a_migration(bool isClient, string setup)
     {
-        Assert.SkipWhen(
-            setup == "transaction" && typeof(DbContext).Assembly.GetName().Version!.Major == 9,
-            "EF Core 9 cannot migrate in the application's transaction"
-        );
         using Trial trial = new(
             servers,
             isClient,

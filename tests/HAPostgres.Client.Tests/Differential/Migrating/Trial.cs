@@ -52,7 +52,7 @@ internal sealed partial class Trial : IDisposable
 
     public string Sql(string statement) => _direct.ExecuteScalar<string>(statement) ?? "";
 
-    /// <summary>Restores the initial tables, and keeps the data source, which is expensive for EF Core 8 and 9.</summary>
+    /// <summary>Restores the initial tables, and keeps the data source.</summary>
     public void Reset()
     {
         Sql(Schema);
@@ -63,12 +63,10 @@ internal sealed partial class Trial : IDisposable
     {
         DbContextOptionsBuilder options = new DbContextOptionsBuilder().OneOfMany();
         _ = _isClient ? options.UseHAPostgres(_database, configure) : options.UseNpgsql(_database.Pool.DataSource, configure);
-#if !EF8
         if (Seeds)
             options
                 .UseSeeding(static (c, _) => Scripted.Seed(c))
                 .UseAsyncSeeding(static (c, _, cancel) => Task.Run(() => Scripted.Seed(c), cancel));
-#endif
         return new(options.Options);
     }
 
