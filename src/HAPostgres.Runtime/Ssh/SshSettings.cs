@@ -67,11 +67,8 @@ internal sealed class SshSettings(IEnumerable<string> lines)
     /// <summary>If the configuration is invalid, the result is empty, and the login reports the error.</summary>
     private static async Task<SshSettings> ReadAsync(IEnumerable<string> arguments, CancellationToken cancel)
     {
-        using Process ssh = Process.Start(SshLogin.Command(["-G", .. arguments]))!;
-        await using CancellationTokenRegistration stop = cancel.Register(ssh.Kill);
-        ssh.StandardInput.Close();
-        string[] output = await Task.WhenAll(ssh.StandardOutput.ReadToEndAsync(cancel), ssh.StandardError.ReadToEndAsync(cancel));
-        return new(output[0].Split('\n'));
+        ProcessTextOutput ssh = await Process.RunAndCaptureTextAsync(SshLogin.Command(["-G", .. arguments]), cancel);
+        return new(ssh.StandardOutput.Split('\n'));
     }
 
     private string? Value(string key) => _values[key].FirstOrDefault();

@@ -110,10 +110,9 @@ internal static class RegistryCredentials
             await using CancellationTokenRegistration stop = limit.Token.Register(helper.Kill);
             await helper.StandardInput.WriteLineAsync(registry);
             helper.StandardInput.Close();
-            Task<string> error = helper.StandardError.ReadToEndAsync(limit.Token);
-            string answer = await helper.StandardOutput.ReadToEndAsync(limit.Token);
+            (string answer, string error) = await helper.ReadAllTextAsync(limit.Token);
             await helper.WaitForExitAsync(limit.Token);
-            string said = $"{answer}{await error}";
+            string said = answer + error;
             if (helper.ExitCode != 0 && said.Contains("credentials not found", StringComparison.OrdinalIgnoreCase))
                 return null;
             if (helper.ExitCode == 0 && JsonNode.Parse(answer) is JsonObject found)
