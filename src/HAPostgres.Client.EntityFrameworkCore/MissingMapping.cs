@@ -15,7 +15,7 @@ internal static class MissingMapping
         if (
             (isWrapped ? error!.InnerException : error) is not InvalidCastException { Message: var text }
             || text.EndsWith(Advice, StringComparison.Ordinal)
-            || text.Split('\'') is not ["Writing values of " or "Reading as ", var type, ..]
+            || text.Split('\'') is not ["Writing values of type " or "Reading as ", var type, ..]
             || !TypesIn(type).Any(NeedsMapping)
         )
             return null;
