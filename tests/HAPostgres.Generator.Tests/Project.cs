@@ -3,7 +3,6 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
-using Microsoft.CodeAnalysis.Text;
 using Xunit;
 
 namespace HAPostgres.Generator;
@@ -67,7 +66,8 @@ internal sealed class Project
     {
         public override string Path => path;
 
-        public override SourceText? GetText(CancellationToken cancellationToken = default) => text is null ? null : SourceText.From(text);
+        public override Microsoft.CodeAnalysis.Text.SourceText? GetText(CancellationToken cancellationToken = default) =>
+            text is null ? null : Microsoft.CodeAnalysis.Text.SourceText.From(text);
     }
 
     private sealed class Options(Dictionary<AdditionalText, Dictionary<string, string>> files, string rootNamespace)

@@ -5,7 +5,7 @@ namespace HAPostgres.Qualification;
 /// <summary>All scenarios, in the order in which they run.</summary>
 internal static class ScenarioList
 {
-    public const string PreviousRelease = "ff90a361";
+    public const string PreviousRelease = "86ee1f2b";
 
     public static Part Release { get; } =
         new(

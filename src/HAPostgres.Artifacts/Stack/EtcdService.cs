@@ -1,6 +1,6 @@
 using System.Globalization;
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Artifacts.Shared;
-using HAPostgres.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

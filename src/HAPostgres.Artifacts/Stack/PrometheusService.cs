@@ -1,5 +1,5 @@
+using HAPostgres.Artifacts.Compose;
 using HAPostgres.Artifacts.Monitoring;
-using HAPostgres.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 

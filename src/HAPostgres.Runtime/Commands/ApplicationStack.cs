@@ -1,4 +1,4 @@
-using HAPostgres.Compose.Yaml;
+using HAPostgres.Artifacts;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Rotation;
@@ -32,7 +32,7 @@ internal static class ApplicationStack
         if (context.Options.Json)
             context.Report.Json(fragment);
         else
-            await Console.Out.WriteAsync(YamlText.Of(fragment));
+            await Console.Out.WriteAsync(YamlText.Of(fragment), cancel);
         return ExitCode.Success;
     }
 

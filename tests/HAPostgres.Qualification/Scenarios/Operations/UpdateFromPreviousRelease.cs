@@ -16,6 +16,11 @@ internal sealed class UpdateFromPreviousRelease : Scenario
         RecoveryTarget beforeUpdate = await RecoveryTarget.Now(cluster);
 
         await cluster.UseRelease(null);
+        // The jobs of these commands run in the previous release's image.
+        await cluster.Hapg("status");
+        await cluster.Hapg("backup");
+        await cluster.Hapg("backup", "check");
+        Assert.Contains("Run 'deploy' first", (await cluster.TryHapg("restore", "--verify")).ToString(), StringComparison.Ordinal);
         await cluster.Edit(static m => m["postgres"]!["parameters"]!["work_mem"] = "3MB");
         ShellResult plan = await cluster.TryHapg("plan", "--json");
         Assert.Equal(2, plan.ExitCode);
@@ -31,6 +36,7 @@ internal sealed class UpdateFromPreviousRelease : Scenario
         await cluster.UseRelease(null);
         await cluster.Hapg("deploy", "--yes");
         await cluster.Writer.Check();
+        await cluster.Hapg("restore", "--verify");
 
         int timeline = cluster.Writer.Timeline;
         await cluster.Hapg("restore", "--time", beforeUpdate.Time, "--confirm", "orders");
