@@ -20,7 +20,7 @@ internal sealed class UpdateFromPreviousRelease : Scenario
         await cluster.Hapg("status");
         await cluster.Hapg("backup");
         await cluster.Hapg("backup", "check");
-        Assert.Contains("Run 'deploy' first", (await cluster.TryHapg("restore", "--verify")).ToString(), StringComparison.Ordinal);
+        Assert.Contains("Run 'deploy' first", (await cluster.TryHapg("restore", "--verify")).Output, StringComparison.Ordinal);
         await cluster.Edit(static m => m["postgres"]!["parameters"]!["work_mem"] = "3MB");
         ShellResult plan = await cluster.TryHapg("plan", "--json");
         Assert.Equal(2, plan.ExitCode);
