@@ -134,9 +134,6 @@ public class BackupFindingsTests
     [Theory]
     [InlineData("\"message\": \"timeout\", \"conclusive\": false", true)]
     [InlineData("\"message\": \"pg_amcheck\", \"conclusive\": true", false)]
-    // As earlier releases wrote it.
-    [InlineData("\"message\": \"skipped, as the disk has too little room\"", true)]
-    [InlineData("\"message\": \"pg_amcheck\"", false)]
     public void A_verification_that_could_not_run_is_inconclusive(string fields, bool inconclusive)
     {
         var result = VerificationResult.Parse(Name, $$"""{"ok": false, {{fields}}, "recovered": "", "started": 1, "ended": 2}""");

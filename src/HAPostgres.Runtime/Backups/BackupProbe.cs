@@ -113,6 +113,6 @@ internal static class BackupProbe
     [AgentJob("archive-facts", "backup.repository.facts", Reads = true)]
     internal sealed record ReadFacts : IAgentRequest<FactsResponse>;
 
-    /// <param name="Facts">In the format of the repository's image, which may be from an earlier release.</param>
+    /// <param name="Facts">Recorded facts have the format of the repository's image, which may be from an earlier release.</param>
     internal sealed record FactsResponse(JsonElement Facts, string? Refusal);
 }

@@ -11,8 +11,6 @@ namespace HAPostgres.Runtime.Repositories;
 /// <param name="Ended">When it ended.</param>
 public sealed record VerificationResult(string Repository, bool Passed, string Message, string Recovered, DateTimeOffset Ended)
 {
-    private static readonly string[] s_notRun = ["skipped", "the archive could not be read"];
-
     /// <summary>
     /// From its start until the restored PostgreSQL had recovered; null where it did not, and in results of images that did not say it.
     /// </summary>
@@ -58,10 +56,7 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
             DateTimeOffset.FromUnixTimeSeconds(root.GetProperty("ended").GetInt64())
         )
         {
-            // Images of earlier releases only say it in the message.
-            Inconclusive = root.TryGetProperty("conclusive", out JsonElement conclusive)
-                ? !conclusive.GetBoolean()
-                : s_notRun.Any(start => root.GetProperty("message").GetString()!.StartsWith(start, StringComparison.Ordinal)),
+            Inconclusive = root.TryGetProperty("conclusive", out JsonElement conclusive) && !conclusive.GetBoolean(),
             RestoreTime = root.Number("recoveredAt") is { } at ? TimeSpan.FromSeconds(at - root.GetProperty("started").GetInt64()) : null,
             Target =
                 root.TryGetProperty("target", out JsonElement target) && target.GetString() is { Length: > 0 } time

@@ -67,9 +67,8 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
         foreach (string image in bases.Where(b => stored.GetValueOrDefault(b)?.Platform != platform))
             await engine.DockerAsync(["pull", "--quiet", "--platform", platform, image], cancel);
 
-        // Concurrent builds share a layer only if it is cached before they start. Files that an earlier release rendered share none.
-        string common = Dockerfile("metrics");
-        if (cached && images.Count > 1 && File.Exists(common) && File.ReadAllText(common).Contains(SharedStage, StringComparison.Ordinal))
+        // Concurrent builds share a layer only if it is cached before they start.
+        if (cached && images.Count > 1)
             await DockerBuildAsync("metrics", ["--target", SharedStage, Sources], cancel);
     }
 
