@@ -28,6 +28,8 @@ elif [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
 fi
 # Compilers and tests exit before profiling pays off, so .NET optimizes a method only after 0x400 calls and without a profile.
 export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400
+# Most of their objects are short-lived, so the youngest generation has 64 MB (0x4000000) instead of the size of the CPU cache.
+export DOTNET_GCgen0size=4000000
 passed=0 failed=0 skipped=0 status=0
 log=$(mktemp)
 failures=$(mktemp)

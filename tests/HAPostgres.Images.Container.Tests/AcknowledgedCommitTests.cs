@@ -107,7 +107,8 @@ public class AcknowledgedCommitTests
             etcd deleterange history
             etcd deleterange leader
             kill -CONT $pid_1
-            within 30 grep 'Demoting self' /tmp/m1/log || die "the former leader still leads"
+            # Patroni logs the demotion before it stops PostgreSQL.
+            within 30 grep 'received immediate shutdown' /tmp/m1/log || die "the former leader still leads"
             kill -CONT $pid_3
             within 60 elected 3 1 || die "no member was promoted"
             [[ $(sql $n -c 'table kept') == 2 ]] || die "member $n leads without the acknowledged row"

@@ -50,7 +50,7 @@ public class EtcdDataTests
 
     private static Task Run(string script) => EtcdMembers.Run(Example.Topology, Example.Topology.Etcd.Members, Prelude + script);
 
-    [Fact]
+    [LongFact]
     public Task New_members_have_the_data_of_the_survivor_after_each_forced_quorum() =>
         Run(
             """

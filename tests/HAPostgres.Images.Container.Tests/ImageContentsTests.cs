@@ -61,7 +61,10 @@ public class ImageContentsTests
     [Fact]
     public async Task An_image_of_PostgreSQL_needs_psycopg2()
     {
-        ImageContents found = await Look(s_patroni, Topology(""), ServiceKind.Patroni, "--tmpfs=/usr/lib/python3/dist-packages/psycopg2");
+        // Patroni itself also works with psycopg 3, which this image lacks.
+        string[] options = ["--tmpfs=/usr/lib/python3/dist-packages/psycopg2", "--volume=/bin/true:/usr/bin/patroni:ro"];
+
+        ImageContents found = await Look(s_patroni, Topology(""), ServiceKind.Patroni, options);
 
         Assert.Equal(["python3 (3.10 or later) with psycopg2"], found.Lacks);
     }

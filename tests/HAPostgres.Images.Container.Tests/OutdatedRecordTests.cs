@@ -9,7 +9,7 @@ public class OutdatedRecordTests
     private const string Insert = "INSERT INTO kept VALUES (1)";
     private const string Rows = "SELECT count(*) FROM kept";
 
-    [Fact]
+    [LongFact]
     public async Task An_outdated_member_does_not_lead_on_a_restored_disk_image_of_etcd()
     {
         (ElectionCluster cluster, int old, int first, int second) = await Up();

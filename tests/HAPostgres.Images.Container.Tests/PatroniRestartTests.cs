@@ -6,7 +6,7 @@ public class PatroniRestartTests
     private const string Postmaster = "head -n 1 /var/lib/postgresql/data/postmaster.pid";
 
     /// <summary>Patroni's own session shows 0 for the keepalive, overrides the timeout, and does not list the custom parameter.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_replica_keeps_its_parameters_when_it_is_promoted_afterward()
     {
         await using MemberContainers containers = await MemberContainers.Open();

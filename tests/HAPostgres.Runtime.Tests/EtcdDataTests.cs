@@ -80,7 +80,7 @@ public class EtcdDataTests
             Assert.Empty(cluster.Record.Deleted);
         });
 
-    [Theory, InlineData(true), InlineData(false)]
+    [Theory, LongData(true), InlineData(false)]
     public void A_repair_that_is_interrupted_before_any_change_is_completed(bool forces) =>
         VirtualTime.Run(async clock =>
         {
