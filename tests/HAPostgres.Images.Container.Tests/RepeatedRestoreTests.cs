@@ -50,6 +50,34 @@ public class RepeatedRestoreTests
             """
         );
 
+    /// <summary>PostgreSQL then writes a history that lists the promotion, although the new timeline starts before it.</summary>
+    [LongFact]
+    public Task After_a_restore_to_before_a_promotion_no_backup_of_the_abandoned_history_is_selected() =>
+        BackupContainer.Run(
+            17,
+            """
+            archive() { sql 'SELECT pg_switch_wal()' >/dev/null; within 60 archived || die "not archived"; }
+            mistake
+            repo --type=diff --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no second backup"
+            stop
+            touch /var/lib/postgresql/data/standby.signal
+            up
+            sql 'SELECT pg_promote()' >/dev/null
+            archive
+            stop
+            restore 1 time "$target" >/dev/null || die "not restored"
+            up
+            sql 'INSERT INTO kept VALUES (0)'
+            archive
+            stop
+            route && [[ $(field path backup </tmp/route) == *F ]] || die "selected $(cat /tmp/route)"
+            restore 2 >/dev/null || die "not restored again"
+            up
+            [[ $(sql 'SELECT count(*) FROM kept') == 1501 ]] || die "the rows differ"
+            echo done
+            """
+        );
+
     [LongFact]
     public async Task A_corrupt_backup_is_reported_as_such_and_an_older_one_reaches_the_same_target() =>
         await BackupContainer.Run(

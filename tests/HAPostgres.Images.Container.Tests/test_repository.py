@@ -3,6 +3,7 @@ import copy
 import json
 import unittest
 
+from hapg_agent.common import wal
 from hapg_agent.repository.contents import NO_BACKUP, OK, Archive, DamagedFile, Switch, Unreadable, damage, leads_to, parse, position, switches
 
 FULL = {
@@ -118,6 +119,11 @@ class Timelines(unittest.TestCase):
         # One that had not ended there is not consistent there.
         self.assertFalse(leads_to(backup, 2, [Switch(1, backup.end - 1, '')]))
         self.assertFalse(leads_to(backup, 3, [Switch(2, backup.end, '')]))
+
+    def test_a_restore_to_before_a_promotion_shortens_the_earlier_timelines(self):
+        (backup,) = parse(answer()).backups
+        self.assertFalse(leads_to(backup, 3, [Switch(1, backup.end, 'promotion'), Switch(2, backup.end - 1, 'restore')]))
+        self.assertEqual({1: 3, 2: 5, 3: 5}, wal.ends('1\t0/3\tpromotion\n2\t0/9\tpromotion\n3\t0/5\trestore\n'))
 
 
 class Damage(unittest.TestCase):

@@ -1,4 +1,5 @@
 """WAL positions, the names of segments, and timeline histories."""
+import itertools
 import re
 
 # PostgreSQL's default size of a segment, in bytes.
@@ -37,6 +38,15 @@ def forks(history: str) -> list[str]:
     return re.findall(r'(?m)^\d+\t\w+/\w+', history)
 
 
+def shared_parts(switches: list[tuple[int, int]]) -> dict[int, int]:
+    """Returns the position up to which each timeline of a history leads to its last timeline, oldest first.
+
+    A restore can stop before a promotion. The new timeline's history still lists that promotion, followed by an earlier position.
+    """
+    earliest: list[int] = list(itertools.accumulate((end for _, end in reversed(switches)), min))
+    return {timeline: end for (timeline, _), end in zip(switches, reversed(earliest))}
+
+
 def ends(history: str) -> dict[int, int]:
-    """Returns the position at which each timeline of a history file ends, oldest first."""
-    return {int(timeline): position(end) for timeline, end in map(str.split, forks(history))}
+    """Returns the shared parts of a history file."""
+    return shared_parts([(int(timeline), position(end)) for timeline, end in map(str.split, forks(history))])

@@ -250,7 +250,7 @@ def switches(text: str) -> list:
 
 def leads_to(backup: Backup, timeline: int, history: list) -> bool:
     """Whether a backup is of a timeline, or of the part of an earlier one that it goes on from."""
-    return backup.timeline == timeline or any(s.timeline == backup.timeline and backup.end <= s.end for s in history)
+    return backup.timeline == timeline or backup.end <= wal.shared_parts([s[:2] for s in history]).get(backup.timeline, -1)
 
 
 def histories(archive: Archive) -> dict:
