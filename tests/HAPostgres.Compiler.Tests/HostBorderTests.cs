@@ -52,7 +52,8 @@ public class HostBorderTests
     {
         CompilationResult result = Samples.Compile(
             $$"""
-            { "name": "orders", "hosts": [{ "name": "a", "disk": "100GB" }, "b", "c"], "postgres": { "parameters": { "{{parameter}}": "{{value}}" } },
+            { "name": "orders", "hosts": [{ "name": "a", "disk": "100GB" }, "b", "c"],
+              "postgres": { "parameters": { "{{parameter}}": "{{value}}" } },
               {{Samples.NoBackup}} }
             """
         );

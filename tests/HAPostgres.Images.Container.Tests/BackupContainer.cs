@@ -70,7 +70,8 @@ internal static class BackupContainer
         }
         verify() { repository_job backup.repository.verify >/tmp/verify.log 2>&1 && grep -q '"result": {"ok": true' /tmp/verify.log; }
         facts() {
-          HAPG_FULL=${HAPG_FULL-} HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY=${HAPG_VERIFY-} repository_job backup.repository.facts
+          HAPG_FULL=${HAPG_FULL-} HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY=${HAPG_VERIFY-} \
+            repository_job backup.repository.facts
         }
         guard='import sys; from hapg_agent.repository import owner; owner.guard(sys.argv[1])'
         up() { pg_ctl -D /var/lib/postgresql/data -l /tmp/postgres.log -w start >/dev/null || die "no start"; }

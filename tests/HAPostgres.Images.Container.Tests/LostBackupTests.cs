@@ -20,7 +20,9 @@ public class LostBackupTests
         {{BackupScheduleTests.Functions}}
         {{Monitor}}
         read_facts() { facts >/tmp/facts.log || die "no facts"; }
-        fact() { python3 -c 'import json, sys; facts = json.load(sys.stdin)["result"]["facts"]; print(eval(sys.argv[1]))' "$1" </tmp/facts.log; }
+        fact() {
+          python3 -c 'import json, sys; facts = json.load(sys.stdin)["result"]["facts"]; print(eval(sys.argv[1]))' "$1" </tmp/facts.log
+        }
         expect_lost() { # LABEL...
           read_facts
           [[ $(fact 'facts["lossUnknown"] or " ".join(entry["label"] for entry in facts["lost"])') == "$*" ]] || die "expected to lose: $*"
@@ -28,6 +30,8 @@ public class LostBackupTests
         labels() { backups | cut -d' ' -f1 | xargs; }
         pass() { look "$@" || die "the schedule failed"; }
         repository
+        # The service repeats a failed stanza-create, but one pass of the schedule does not.
+        within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
         """;
 
     [LongFact]

@@ -29,7 +29,7 @@ def state(a, b, address=A.address):
 
 def between_two(a, b, leader):
     """Both members pass their checks, with these messages."""
-    with mock.patch('hapg_agent.pooler.follow_leader.ask_proxy', return_value=f'# pxname,svname,last_chk,\nprimary,a,{a},\nprimary,b,{b},\n\n'):
+    with mock.patch.object(follow_leader, 'ask_proxy', return_value=f'# pxname,svname,last_chk,\nprimary,a,{a},\nprimary,b,{b},\n\n'):
         return judge(state(LEADS, LEADS), leader)
 
 

@@ -4,7 +4,8 @@ import json
 import unittest
 
 from hapg_agent.common import wal
-from hapg_agent.repository.contents import NO_BACKUP, OK, Archive, DamagedFile, Switch, Unreadable, damage, leads_to, parse, position, switches
+from hapg_agent.repository.contents import NO_BACKUP, OK, Archive, DamagedFile, Switch, Unreadable
+from hapg_agent.repository.contents import damage, leads_to, parse, position, switches
 
 FULL = {
     'archive': {'start': '000000010000000000000002', 'stop': '000000010000000000000002'},

@@ -21,7 +21,8 @@ for program in $HAPG_PROGRAMS; do
 done
 
 if [[ -x $HAPG_BIN/postgres ]]; then
-  python3 -s -c 'import psycopg2.extras, sys; sys.exit(sys.version_info < (3, 10))' 2>/dev/null || lacks 'python3 (3.10 or later) with psycopg2'
+  python3 -s -c 'import psycopg2.extras, sys; sys.exit(sys.version_info < (3, 10))' 2>/dev/null ||
+    lacks 'python3 (3.10 or later) with psycopg2'
   id --user --name >/dev/null 2>&1 || lacks "a user with UID $EUID"
   for locale in $HAPG_LOCALES; do
     [[ -z $(exec 2>&1; LC_ALL=$locale) ]] || lacks "the locale $locale"
