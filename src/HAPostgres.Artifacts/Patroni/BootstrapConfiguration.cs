@@ -82,7 +82,22 @@ internal static class BootstrapConfiguration
         dynamic["ignore_slots"] = new List<object> { new YamlMap { ["name"] = $"(?!({Managed(patroni)})$).*" } };
         // Patroni ignores this entry, but saves it in each data directory. The image reads it there if etcd has lost its data.
         dynamic["hapostgres_members"] = patroni.Members.Select(static m => m.Name).Order(StringComparer.Ordinal).ToArray();
+        // The election reads these entries. With 0, it waits for the leader lock to expire.
+        dynamic["hapostgres_silence"] = EarlyRelease.Timeout(topology)?.Milliseconds ?? 0;
+        dynamic["hapostgres_etcd"] = LocalEtcdMembers(topology);
         return dynamic;
+    }
+
+    /// <summary>Maps each member to the etcd member on its host. Members without one are omitted.</summary>
+    private static YamlMap LocalEtcdMembers(ClusterTopology topology)
+    {
+        YamlMap map = [];
+        foreach (PatroniMember member in topology.Patroni.Members.OrderBy(static m => m.Name, StringComparer.Ordinal))
+        {
+            if (topology.Etcd.Members.FirstOrDefault(e => e.Host == member.Host) is { } etcd)
+                map[member.Name] = etcd.Name;
+        }
+        return map;
     }
 
     private static YamlMap Standby(StandbyTopology other)

@@ -32,6 +32,7 @@ internal static class RuleCatalogue
         new HostServicePortRule(),
         new IneffectiveSettingRule(),
         new LeaseArithmeticRule(),
+        new LeaderSilenceRule(),
         new SynchronousNodeCountRule(),
         new StrictWithoutSynchronousRule(),
         new NobodyCanBePromotedRule(),

@@ -30,12 +30,22 @@ internal sealed class PatroniSettings
     public string DataDirectory { get; set; } = "";
 
     [Setting(
-        "The time to live of the leader lock. If the leader is lost, no other member can be promoted until the lock expires.",
+        "The time to live of the leader lock. If the leader is lost and the replicas cannot release the lock early (see "
+            + "leaderSilenceTimeout), no other member can be promoted until the lock expires.",
         Default = "20s",
         Min = "20s",
         Max = "1h"
     )]
     public Duration Ttl { get; set; }
+
+    [Setting(
+        "How long the leader must be unreachable for all replicas before they release its lock, without waiting for ttl. It must be at "
+            + "least 1s and shorter than ttl, or 0s to turn the early release off. The early release requires that commits wait for a "
+            + "synchronous replica's flush, and that every member that can be synchronous can be promoted.",
+        Derived = "a tenth of ttl",
+        Max = "1h"
+    )]
+    public Duration? LeaderSilenceTimeout { get; set; }
 
     [Setting("The interval between runs of Patroni's HA loop.", Default = "5s", Min = "1s", Max = "10min")]
     public Duration LoopWait { get; set; }

@@ -193,6 +193,9 @@ internal static class Resolver
             Namespace = patroni.Namespace,
             RestPort = 8008,
             Ttl = patroni.Ttl,
+            LeaderSilenceTimeout = patroni.LeaderSilenceTimeout is { Milliseconds: 0 }
+                ? null
+                : patroni.LeaderSilenceTimeout ?? EarlyRelease.DefaultTimeout(patroni.Ttl),
             LoopWait = patroni.LoopWait,
             RetryTimeout = patroni.RetryTimeout,
             // Patroni applies it to synchronous replicas too, which may lack any amount of WAL that no acknowledged commit is in.

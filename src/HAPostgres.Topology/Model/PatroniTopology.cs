@@ -28,6 +28,9 @@ public sealed record PatroniTopology
     /// <summary>Lifetime of the leader's lock. Whole seconds, at least 20.</summary>
     public required Duration Ttl { get; init; }
 
+    /// <summary>How long the leader must be silent before the replicas release its lock. Null if the early release is off.</summary>
+    public Duration? LeaderSilenceTimeout { get; init; }
+
     /// <summary>Pause between two runs of Patroni's loop. Whole seconds.</summary>
     public required Duration LoopWait { get; init; }
 
