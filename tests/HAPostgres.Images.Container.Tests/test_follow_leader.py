@@ -27,12 +27,6 @@ def state(a, b, address=A.address):
     return f'{HEAD}4 primary 1 a {address} {a}\n4 primary 2 b {B.address} {b}\n5 members 1 b {B.address} {LEADS}\n\n'
 
 
-def between_two(a, b, leader):
-    """Both members pass their checks, with these messages."""
-    with mock.patch.object(follow_leader, 'ask_proxy', return_value=f'# pxname,svname,last_chk,\nprimary,a,{a},\nprimary,b,{b},\n\n'):
-        return judge(state(LEADS, LEADS), leader)
-
-
 class Judge(unittest.TestCase):
     def test_who_alone_passes_the_check_leads(self):
         self.assertEqual(A, judge(state(LEADS, DOWN), None))
@@ -46,15 +40,9 @@ class Judge(unittest.TestCase):
         self.assertIsNone(judge(state(DOWN, DOWN), A))
         self.assertIsNone(judge(state(DOWN, DOWN), None))
 
-    def test_of_two_leaders_the_one_on_the_later_timeline_is_followed(self):
-        self.assertEqual(B, between_two('timeline 9', 'timeline 10', A))
-        self.assertEqual(A, between_two('timeline 3', 'timeline 2', A))
-        self.assertEqual(A, between_two('timeline 3', 'timeline 2', None))
-
-    def test_nothing_is_decided_if_the_timelines_are_equal_or_unknown(self):
-        for message in 'timeline 2', 'timeline ', '', '"a, b"':
-            self.assertEqual(A, between_two(message, 'timeline 2', A))
-            self.assertIsNone(between_two(message, 'timeline 2', None))
+    def test_nothing_is_decided_while_two_members_pass_the_check(self):
+        self.assertEqual(A, judge(state(LEADS, LEADS), A))
+        self.assertIsNone(judge(state(LEADS, LEADS), None))
 
     def test_a_proxy_that_has_just_started_knows_nothing(self):
         self.assertEqual(A, judge(state(NEVER_ASKED, NEVER_ASKED), A))

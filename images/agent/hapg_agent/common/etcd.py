@@ -6,13 +6,15 @@ import json
 import socket
 import ssl
 import struct
-from concurrent.futures import as_completed
+from concurrent.futures import Future, as_completed
 from pathlib import Path
 
 from hapg_agent.common import https
-from hapg_agent.common.system import TIME_SCALE, Failure, Json, background
+from hapg_agent.common.system import TIME_SCALE, Failure, Json, Result, background
 
 TIMEOUT = 3 * TIME_SCALE
+# Seconds for which a read waits before it looks up the other members.
+HEAD_START = 0.2
 ESTABLISHED = '01'
 
 
@@ -80,18 +82,21 @@ class Connection:
                     raise
         if method != 'kv/range':
             raise OSError('the connection to etcd was closed')
-        if addresses := connected_addresses(self.port):
-            with contextlib.suppress(OSError):
-                return self.read_any(addresses, request)
-        return self.read_any(set(socket.gethostbyname_ex(self.host)[2]), request)
+        return self.read_any(request)
 
-    def read_any(self, addresses: set[str], request: Json) -> Json:
-        """Asks all etcd members at once, so that a failed one does not delay a failover."""
-        for future in as_completed([background(self.read, address, request) for address in addresses]):
-            if not future.exception():
-                break
-        self.current, response = future.result()
+    def read_any(self, request: Json) -> Json:
+        """Asks the members that have a connection from this container, and soon all others, so that a failed one delays no failover."""
+        known = connected_addresses(self.port)
+        attempts = [background(self.read, address, request) for address in known]
+        with contextlib.suppress(OSError):
+            self.current, response = first_result(attempts, HEAD_START)
+            return response
+        self.current, response = first_result([background(self.read_others, known, request), *attempts])
         return response
+
+    def read_others(self, known: set[str], request: Json) -> tuple[http.client.HTTPConnection, Json]:
+        addresses = set(socket.gethostbyname_ex(self.host)[2])
+        return first_result([background(self.read, address, request) for address in addresses - known or addresses])
 
     def read(self, address: str, request: Json) -> tuple[http.client.HTTPConnection, Json]:
         connection = http.client.HTTPConnection(self.host, self.port)
@@ -99,6 +104,15 @@ class Connection:
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         connection.sock = self.context.wrap_socket(plain, server_hostname=self.host)
         return connection, exchange(connection, 'kv/range', request)
+
+
+def first_result(attempts: list[Future[Result]], seconds: float | None = None) -> Result:
+    """Raises the last error if all attempts fail."""
+    error: BaseException | None = None
+    for attempt in as_completed(attempts, seconds):
+        if not (error := attempt.exception()):
+            return attempt.result()
+    raise error or OSError('no etcd member is known')
 
 
 def exchange(connection: http.client.HTTPConnection, method: str, request: Json) -> Json:

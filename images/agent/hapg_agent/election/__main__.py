@@ -1,7 +1,7 @@
 """The election's commands in a member's container: python3 -m hapg_agent.election COMMAND...
 
 wait       runs before Patroni, and prints a line when Patroni may start
-watch      runs beside Patroni, and stops the container if the member has diverged
+watch      runs beside Patroni, replaces a silent leader, and stops the container if the member has diverged
 promote    runs before a promotion and after initdb
 rewind     runs before pg_rewind
 
@@ -21,6 +21,7 @@ import yaml  # type: ignore[import]
 from hapg_agent.common.system import Failure, Json, describe
 from hapg_agent.election.member import Member
 from hapg_agent.election.record import MEMBERS
+from hapg_agent.election.succession import Succession
 
 # While this file exists, the health check does not expect Patroni to run.
 WAITING = Path('/tmp/electing')
@@ -73,6 +74,7 @@ def serve_promotions(member: Member) -> None:
 
 def watch(member: Member) -> None:
     serve_promotions(member)
+    Succession(member).start()
     # 'wait' has just read the record, and Patroni is starting.
     time.sleep(1)
     while ask(member, member.watch):

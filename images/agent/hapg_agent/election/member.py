@@ -4,6 +4,7 @@ import json
 import sys
 import time
 import urllib.parse
+from collections.abc import Callable
 from pathlib import Path
 
 from hapg_agent.common import etcd, history, patroni, tls
@@ -27,6 +28,7 @@ class Member:
         self.reported: bool | None = None
         self.compared: tuple[str, int | None] | None = None
         self.logged = ''
+        self.on_record: Callable[[Record], object] = lambda record: None
 
     @property
     def members(self) -> list[str]:
@@ -118,6 +120,7 @@ class Member:
         """Reads both, and discards a record that is older than this member's data."""
         witness = self.load()
         record = Record(self.connection.call, self.prefix)
+        self.on_record(record)
         forgotten = witness.is_forgotten(self.stored(record))
         if not record.exists and (self.has_won(record) or record.is_waived and not witness.diverged):
             self.trust(record, witness)

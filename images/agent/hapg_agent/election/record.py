@@ -5,6 +5,7 @@ The record exists if Patroni's key 'status' exists, which only a working leader 
 """
 import json
 import re
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -23,6 +24,8 @@ WITNESSES = 'witness/'
 PROMOTION = 'promotion'
 # The members that must compare their data with the leader's, each with the first timeline that may have commits to keep.
 UNVERIFIED = 'unverified/'
+# The votes to release the lock early, the leader's objection, and the last lock that was released. Each value is a lock's revision.
+VOTES, VETO, RELEASED = 'release/votes/', 'release/veto', 'release/last'
 # An outdated configuration or system identifier is as wrong as an outdated leader. The next leader writes all of these again.
 PATRONI = ('status', 'leader', 'sync', 'failsafe', 'failover', 'history', 'config', 'initialize', 'members/')
 # The entry of the dynamic configuration that lists the members.
@@ -73,8 +76,9 @@ class Record:
     def __init__(self, call: Callable[..., Json], prefix: str) -> None:
         """Reads all keys at one revision. The function sends a request to etcd."""
         self._call, self._operations = call, Operations(prefix)
+        self.requested_at = time.monotonic()
         response = call('kv/range', **self._operations.select(''))
-        self.term = int(response['header']['raft_term'])
+        self.term, self.revision = (int(response['header'][name]) for name in ('raft_term', 'revision'))
         self.values: dict[str, str] = {}
         self._created: dict[str, str] = {}
         self._modified: dict[str, str] = {}
@@ -84,6 +88,11 @@ class Record:
             self.values[name], self._created[name], self._modified[name] = value, entry['create_revision'], entry['mod_revision']
         self.reports, self.witnesses, self.members = self._directory(REPORTS), self._directory(WITNESSES), self._directory('members/')
         self.exists, self.leader = 'status' in self.values, self.values.get('leader')
+
+    @property
+    def lock(self) -> str:
+        """The revision of the leader lock, which changes with each holder and each lease."""
+        return self._modified.get('leader', '')
 
     @property
     def is_waived(self) -> bool:
@@ -135,6 +144,15 @@ class Record:
     def put(self, name: str, value: str) -> None:
         self._change(self._operations.put(name, value))
 
+    def put_expiring(self, name: str, value: str, seconds: int) -> None:
+        self._change(self._expiring(name, value, seconds))
+
+    def release(self, unchanged: list[str], seconds: int) -> bool:
+        """Deletes the leader's keys and marks the release for that long. Returns False if one of the given keys has changed."""
+        conditions = [self._operations.is_unchanged(name, self._modified.get(name, 0)) for name in unchanged]
+        changes = [self._expiring(RELEASED, self.lock, seconds), *self._operations.delete(f'members/{self.leader}', 'leader', VOTES)]
+        return self._call('kv/txn', compare=conditions, success=changes).get('succeeded', False)
+
     def delete(self, *names: str) -> None:
         if present := [name for name in names if any(key == name or name.endswith('/') and key.startswith(name) for key in self.values)]:
             self._change(*self._operations.delete(*present))
@@ -156,6 +174,10 @@ class Record:
         names = ('status', 'leader') if self.exists else ('status',)
         unchanged = [self._operations.select(name) | {'target': 'CREATE', 'create_revision': self._created.get(name, 0)} for name in names]
         return self._call('kv/txn', compare=unchanged, success=operations).get('succeeded', False)
+
+    def _expiring(self, name: str, value: str, seconds: int) -> Json:
+        lease = self._call('lease/grant', TTL=seconds)['ID']
+        return {'request_put': self._operations.put(name, value)['request_put'] | {'lease': lease}}
 
     def _directory(self, directory: str) -> dict[str, Json]:
         return {key.removeprefix(directory): parse(value) for key, value in self.values.items() if key.startswith(directory)}

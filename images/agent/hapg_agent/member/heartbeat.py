@@ -3,9 +3,9 @@ import time
 from pathlib import Path
 
 from hapg_agent.common import heartbeat, history, service, sql
+from hapg_agent.common.postmaster import Server
 from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import describe, secret
-from hapg_agent.member.postmaster import Server
 
 # A row waits for no replica and no disk. If a crash or a failover loses a row, the archive lacks it too.
 OPTIONS = sql.options(14, 'synchronous_commit=off', 'TimeZone=UTC', 'statement_timeout=5s')

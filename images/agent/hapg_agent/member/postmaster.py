@@ -10,8 +10,8 @@ seconds, nor another one after it; the postmaster used no processor time meanwhi
 itself, so the machine is not just overloaded; and Patroni says that the cluster is not in maintenance mode.
 
 A disk that has stopped holds up every commit, and Patroni sees nothing of it: it reads, from memory, and renews its lock in etcd. Processes
-that wait for such a disk cannot be killed, and Patroni would wait for them. So Patroni itself is ended, and the container with it: the
-lock expires, and a replica takes over. Where none runs, the leader waits for its disk.
+that wait for such a disk cannot be killed, and Patroni would wait for them. So Patroni itself is ended, and the container with it. The
+election then replaces it like any killed leader. If no replica runs, the leader waits for its disk.
 
 If the postmaster crashes, the program tells Patroni immediately. Patroni would otherwise notice the crash at a proxy's next health check.
 """
@@ -20,13 +20,12 @@ import os
 import select
 import signal
 import socket
-import struct
 import threading
 import time
-from typing import NamedTuple, Optional
 
 from hapg_agent.common import service, tls
 from hapg_agent.common.patroni import Api
+from hapg_agent.common.postmaster import SSL_REQUEST, Server
 from hapg_agent.common.system import Failure
 
 # Seconds. A stopped server is ended 3 to 20 s after its last answer, and Patroni notices a dead one within loop_wait.
@@ -37,28 +36,8 @@ SECOND_TRY = 2
 # Looks, one in PAUSE seconds, in which the disk has not written a single page.
 STUCK = 5
 
-SSL_REQUEST = struct.pack('!ii', 8, 80877103)
 # States of a replica's PostgreSQL.
 RUNNING = ('running', 'streaming')
-
-
-class Server(NamedTuple):
-    """What postmaster.pid says of a server that is ready."""
-    pid: int
-    started: str
-    path: str
-
-    @classmethod
-    def ready(cls, data: str) -> Optional['Server']:
-        try:
-            with open(os.path.join(data, 'postmaster.pid'), encoding='utf-8') as file:
-                lines = [line.strip() for line in file]
-        except OSError:
-            return None
-        # pid, directory, start time, port, directory of the socket, address, shared memory, status
-        if len(lines) < 8 or lines[7] != 'ready':
-            return None
-        return cls(int(lines[0]), lines[2], f'{lines[4]}/.s.PGSQL.{lines[3]}')
 
 
 class Disk(threading.Thread):
@@ -172,7 +151,7 @@ def give_up() -> None:
     if reason:
         say(f'{stuck}; taking no action: {reason}')
         return
-    say(f'{stuck}; stopping this leader. A replica will be promoted when the leader lock expires.')
+    say(f'{stuck}; stopping this leader, so that a replica is promoted')
     for pid in filter(str.isdecimal, os.listdir('/proc')):
         # By its short name: whoever reads the arguments of a process that waits for the disk may wait with it.
         with contextlib.suppress(OSError), open(f'/proc/{pid}/comm', encoding='utf-8') as file:

@@ -18,8 +18,6 @@ THREADS = 8
 LOOKUP_SECONDS = 0.5
 
 _last = {}
-# The hosts whose latest lookup has failed.
-_unlisted: set[str] = set()
 _lookups: dict[str, tuple[threading.Event, float]] = {}
 _queue: queue.SimpleQueue[str] = queue.SimpleQueue()
 
@@ -42,12 +40,7 @@ def work() -> None:
 
 
 def resolve(host: str) -> None:
-    try:
-        _last[host] = socket.getaddrinfo(host, DISCARD_PORT, 0, socket.SOCK_STREAM, socket.IPPROTO_TCP)
-    except socket.gaierror:
-        _unlisted.add(host)
-        raise
-    _unlisted.discard(host)
+    _last[host] = socket.getaddrinfo(host, DISCARD_PORT, 0, socket.SOCK_STREAM, socket.IPPROTO_TCP)
 
 
 def refresh(host: str, wait: bool) -> None:
@@ -58,11 +51,6 @@ def refresh(host: str, wait: bool) -> None:
         _queue.put(host)
     if wait:
         done.wait(deadline - time.monotonic())
-
-
-def is_unlisted(host: str) -> bool:
-    refresh(host, wait=True)
-    return host in _unlisted
 
 
 def find(host, port):

@@ -5,9 +5,9 @@ import os
 import threading
 import time
 from typing import Any
-from urllib.parse import urlparse
 
-from hapg_agent.patches import hapostgres_addresses
+from hapg_agent.common import etcd
+from hapg_agent.election.record import RELEASED
 import psutil
 import urllib3
 from patroni import global_config, thread_pool
@@ -16,6 +16,10 @@ from patroni import global_config, thread_pool
 CHECKPOINT_SECONDS = 5
 # Seconds between two reads of the lock. Patroni answers them from its cache of etcd's keys.
 LOCK_POLL = 0.02
+# Seconds between two loops while the cluster has no leader.
+ELECTION_POLL = 0.5
+
+_unlocked_since: float | None = None
 
 
 def shut_down(patroni):
@@ -56,17 +60,28 @@ def abort_slow_checkpoint(ha: Any, stopped: threading.Event) -> None:
 def patience(ha, member):
     """Returns the timeout for a candidate's request to a member. Patroni's own timeout is two seconds.
 
-    The former leader is the member that is most likely to be gone, so it has one second to accept the connection. If it has released
-    the lock and has no DNS name, its container was replaced, and its last address will not respond.
+    The former leader is the member that is most likely to be gone, so it has one second to accept the connection. If the replicas have
+    released its lock, they have already waited for it.
     """
     former = ha.old_cluster.leader
     if not former or former.name != member.name:
         return 2
-    # If the lock had expired, the member's key would have expired with it. A leader that returns has a new lease and is running.
-    key = ha.cluster.get_member(member.name, fallback_to_leader=False)
-    released = ha.cluster.is_unlocked() and key and (key.session == former.session or not key.is_running)
-    replaced = released and hapostgres_addresses.is_unlisted(urlparse(member.api_url).hostname)
-    return urllib3.Timeout(connect=0.1 if replaced else 1, read=2)
+    marker = ha.dcs._client._kv_cache.get(etcd.encode(ha.dcs.client_path(RELEASED)))
+    is_released = marker and etcd.decode(marker['value']) == former.version
+    return urllib3.Timeout(connect=0.05 if is_released else 1, read=2)
+
+
+def until_next_loop(ha: Any, seconds: float) -> float:
+    """Shortens Patroni's pause for the first seconds without a leader. Its watch of etcd can miss the next leader while it reconnects.
+
+    The election is also repeated sooner, if it has failed because a member was still starting.
+    """
+    global _unlocked_since
+    if not ha.cluster or not ha.cluster.is_unlocked() or ha.is_paused():
+        _unlocked_since = None
+        return seconds
+    _unlocked_since = _unlocked_since or time.monotonic()
+    return min(seconds, ELECTION_POLL) if time.monotonic() < _unlocked_since + ha.dcs.ttl else seconds
 
 
 def state_of_silent(patroni):

@@ -8,7 +8,6 @@ answer them with the error of the last login, at the former one. Sessions at a f
 cut off. Where HAProxy says nothing, nothing is changed.
 """
 import contextlib
-import csv
 import os
 import socket
 import struct
@@ -52,22 +51,11 @@ def judge(state: str, leader: Optional[Leader]) -> Optional[Leader]:
     servers = {row['srv_name']: row for row in rows if row.get('be_name') == 'primary'}
     # Right after its start HAProxy has servers that are up and were never checked.
     leading = [Leader(name, s['srv_addr']) for name, s in servers.items() if s['srv_op_state'] != DOWN and s['srv_check_result'] == PASSED]
-    if len(leading) > 1:
-        leading = on_latest_timeline(leading)
     if len(leading) == 1:
         return leading[0]
     former = servers.get(leader.member) if leader else None
     lost = former is not None and former['srv_op_state'] == DOWN and former['srv_check_result'] == FAILED
     return None if lost and not leading else leader
-
-
-def on_latest_timeline(leading: list[Leader]) -> list[Leader]:
-    """A former leader counts as healthy until its next check. If any timeline is unknown, no member is excluded."""
-    messages = {row['svname']: row['last_chk'] for row in csv.DictReader(ask_proxy('show stat primary 4 -1').splitlines())}
-    numbers = [messages[leader.member].removeprefix('timeline ') for leader in leading]
-    if not all(map(str.isdecimal, numbers)):
-        return leading
-    return [leader for leader, number in zip(leading, numbers) if int(number) == max(map(int, numbers))]
 
 
 def ask_proxy(command: str) -> str:
