@@ -13,6 +13,12 @@ public class ElectionTests
     [Fact]
     public Task A_member_stays_unverified_although_its_disk_rejects_the_mark() => Run("test_witness.py", 17);
 
+    [Fact]
+    public Task Only_the_silence_of_a_known_leader_is_measured() => Run("test_pulse.py", 17);
+
+    [Fact]
+    public Task The_lock_is_released_early_only_if_every_condition_holds() => Run("test_release.py", 17);
+
     private static async Task Run(string file, int version)
     {
         string tests = File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests", file));

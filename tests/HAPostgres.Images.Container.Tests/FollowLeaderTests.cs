@@ -314,7 +314,9 @@ public class FollowLeaderTests
             checks,
             "haproxy",
             "-f",
-            "/test/haproxy.cfg"
+            "/test/haproxy.cfg",
+            "-f",
+            RenderedProxy.FormerLeader
         );
         files["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql");
         try

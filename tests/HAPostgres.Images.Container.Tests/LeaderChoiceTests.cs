@@ -45,8 +45,6 @@ public class LeaderChoiceTests
         """;
 
     private const string Ask = """
-        until (: </dev/tcp/127.0.0.3/8008) 2>/dev/null; do sleep 0.1; done
-        haproxy -f /test/haproxy.cfg >/tmp/log 2>&1 &
         ask() {
           local answer=
           until exec 3<>/dev/tcp/127.0.0.1/5000; do sleep 0.01; done 2>/dev/null
@@ -54,6 +52,12 @@ public class LeaderChoiceTests
           read -r answer <&3
           echo "$1 $answer"
         }
+        """;
+
+    private const string UntilOneLeader = """
+        until grep --quiet 'primary/patroni-node1 is DOWN' /tmp/log && grep --quiet 'primary/patroni-node3 is DOWN' /tmp/log; do
+          sleep 0.1
+        done 2>/dev/null
         """;
 
     /// <summary>HAProxy looks again at the end of a time only, which was once longer than a client that comes later needs.</summary>
@@ -99,9 +103,7 @@ public class LeaderChoiceTests
     {
         string output = await RunAsync(
             $$"""
-            until grep --quiet 'primary/patroni-node1 is DOWN' /tmp/log && grep --quiet 'primary/patroni-node3 is DOWN' /tmp/log; do
-              sleep 0.1
-            done 2>/dev/null
+            {{UntilOneLeader}}
             ask old 'timeline {{timeline}}'
             until grep --quiet 'primary/patroni-node3 is UP' /tmp/log; do sleep 0.1; done
             for client in 1 2 3; do ask new 2>/dev/null; done | sort --unique
@@ -111,7 +113,30 @@ public class LeaderChoiceTests
         Assert.Equal($"old 127.0.0.2\nnew {chosen}\n", output);
     }
 
-    private static async Task<string> RunAsync(string script)
+    /// <summary>The second member keeps passing its check, so only the later timeline can end its session.</summary>
+    [Theory]
+    [InlineData(6, "closed")]
+    [InlineData(5, "127.0.0.2")]
+    [InlineData(0, "127.0.0.2")]
+    public async Task A_session_on_a_former_leader_is_closed_when_a_later_one_serves(int timeline, string answer)
+    {
+        string output = await RunAsync(
+            $$"""
+            {{UntilOneLeader}}
+            exec 4<>/dev/tcp/127.0.0.1/5000
+            printf 'unfinished line' >&4
+            ask old 'timeline {{timeline}}'
+            until grep --quiet 'primary/patroni-node3 is UP' /tmp/log; do sleep 0.1; done
+            sleep 1
+            (echo >&4; read -r answer <&4 && echo "$answer") 2>/dev/null || echo closed
+            """,
+            $"-f {RenderedProxy.FormerLeader}"
+        );
+
+        Assert.Equal($"old 127.0.0.2\n{answer}\n", output);
+    }
+
+    private static async Task<string> RunAsync(string script, string options = "")
     {
         // Without TLS and the swarm's names.
         string settings = Example.Text("haproxy/haproxy.cfg");
@@ -127,7 +152,12 @@ public class LeaderChoiceTests
         );
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/haproxy:{ProductVersion.Text}",
-            $"{Ask}\n{script}",
+            $"""
+            until (: </dev/tcp/127.0.0.3/8008) 2>/dev/null; do sleep 0.1; done
+            haproxy -f /test/haproxy.cfg {options} >/tmp/log 2>&1 &
+            {Ask}
+            {script}
+            """,
             new Dictionary<string, string> { ["/test/haproxy.cfg"] = settings },
             members.Options
         );

@@ -13,6 +13,9 @@ internal static class RenderedProxy
         }
     );
 
+    /// <summary>The configuration file that the image's entrypoint adds.</summary>
+    public const string FormerLeader = "/usr/local/share/hapostgres/former-leader.cfg";
+
     public static string Defaults { get; } = Regex.Match(s_text, "(?s)\ndefaults\n(.*?)\n\n").Groups[1].Value;
 
     /// <returns>What the backend says before its servers, without the lines that name one.</returns>

@@ -1,4 +1,5 @@
 """Tests for each patch in images/patroni/patches. Each calls Patroni's own code, and fails on unpatched Patroni."""
+import itertools
 import json
 import os
 import socket
@@ -9,7 +10,8 @@ import unittest
 from pathlib import Path
 from unittest.mock import MagicMock, patch
 
-from hapg_agent.patches import hapostgres_addresses
+from hapg_agent.common.etcd import encode
+from hapg_agent.election.record import RELEASED
 from hapg_agent.patches import hapostgres_handover
 import patroni.postgresql  # Must precede the other modules because of circular imports.
 from patroni import api, global_config, ha, thread_pool, utils
@@ -71,22 +73,16 @@ class Patches(unittest.TestCase):
             ha.Ha.process_unhealthy_cluster(node)
         sleep.assert_called_once_with(hapostgres_handover.LOCK_POLL)
 
-    def test_04_handover_waits_briefly_only_for_a_former_leader_whose_container_is_gone(self) -> None:
-        def connect_timeout(unlocked=True, key=('first lease', 'running'), lookup=socket.gaierror):
+    def test_04_handover_waits_briefly_only_for_a_former_leader_whose_lock_was_released_early(self) -> None:
+        def connect_timeout(released_lock):
             node = MagicMock()
-            member = node.old_cluster.leader
-            member.api_url, member.session = 'https://former.invalid:8008/patroni', 'first lease'
-            node.cluster.is_unlocked.return_value = unlocked
-            node.cluster.get_member.return_value = key and Member(0, 'former', key[0], {'state': key[1]})
-            hapostgres_addresses.start()
-            with patch('socket.getaddrinfo', side_effect=lookup), patch('hapg_agent.patches.hapostgres_addresses.LOOKUP_SECONDS', 60):
-                ha.Ha.fetch_node_status(node, member)
+            node.old_cluster.leader.version, node.dcs.client_path = '7', str
+            node.dcs._client._kv_cache = {encode(RELEASED): {'value': encode(released_lock)}} if released_lock else {}
+            ha.Ha.fetch_node_status(node, node.old_cluster.leader)
             timeout = node.patroni.request.call_args.kwargs['timeout']
             return getattr(timeout, 'connect_timeout', timeout)
 
-        self.assertEqual([0.1, 0.1], [connect_timeout(), connect_timeout(key=('new lease', 'stopped'))])
-        for doubt in {'unlocked': False}, {'key': None}, {'key': ('new lease', 'running')}, {'lookup': [[]]}:
-            self.assertEqual(1, connect_timeout(**doubt), doubt)
+        self.assertEqual([0.05, 1, 1], [connect_timeout(lock) for lock in ('7', '3', None)])
 
     def test_04_handover_restarts_a_former_leader_early_only_if_commits_need_it(self) -> None:
         def pauses(*states):
@@ -220,3 +216,33 @@ class Patches(unittest.TestCase):
             ha.Ha._sync_replication_slots(node, False)
         written = [json.loads(call.args[0]) for call in node.dcs.set_config_value.call_args_list]
         self.assertEqual([config | {'hapostgres_created_slots': config['slots']}], written)
+
+    def test_17_lost_host(self) -> None:
+        def order(name):
+            """Returns the order in which a member tries the etcd members. It has started on that of the leader's host."""
+            urls = [f'https://etcd-{host}.orders.internal:2379' for host in 'lab']
+            node = MagicMock()
+            node.state_handler.name, node.cluster.leader.name, node.dcs.ttl = name, 'l', 20
+            node.cluster.is_unlocked.return_value = False
+            node.cluster.config.data = {'hapostgres_etcd': {host: f'etcd-{host}' for host in 'lab'}}
+            client = node.dcs._client
+            client.configure_mock(base_uri=urls[0], machines_cache=urls, _machines_cache=urls, _base_uri=urls[0])
+            client.set_base_uri = lambda url: setattr(client, '_base_uri', url)
+            with patch('time.monotonic', return_value=next(clock)):
+                for _ in range(2):
+                    ha.Ha.watch(node, 5)
+            return ''.join(url[13] for url in etcd.AbstractEtcdClientWithFailover.machines_cache.fget(client))
+
+        clock = itertools.count(step=1000)
+        self.assertEqual(['bal', 'abl', 'lab'], [order(name) for name in ('b', 'member without etcd', 'l')])
+
+    def test_17_lost_host_repeats_an_election_sooner(self) -> None:
+        def pause(now, is_unlocked):
+            node = MagicMock()
+            node.cluster.leader, node.dcs.ttl = None, 20
+            node.is_paused.return_value, node.cluster.is_unlocked.return_value = False, is_unlocked
+            with patch('time.monotonic', return_value=now):
+                ha.Ha.watch(node, 5)
+            return node.dcs.watch.call_args.args[1]
+
+        self.assertEqual([5, 0.5, 0.5, 5], [pause(1, False), pause(2, True), pause(21, True), pause(23, True)])

@@ -25,7 +25,7 @@ class Etcd:
             {'key': etcd.encode(key), 'value': etcd.encode(value), 'create_revision': 1, 'mod_revision': 1}
             for key, value in self.keys.items()
         ]
-        return {'header': {'raft_term': 2}, 'kvs': entries}
+        return {'header': {'raft_term': 2, 'revision': 1}, 'kvs': entries}
 
 
 class ReadOnlyDisk(unittest.TestCase):

@@ -27,7 +27,7 @@ public class FailoverTests(DeployedCluster cluster)
         string old = await cluster.LeaderHost();
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool(old));
 
-        // Swarm would restart a killed container before its lock expires, so the container is frozen first.
+        // If the lease decides, Swarm can restart a killed container before its lock expires. The container is therefore frozen first.
         string container = await cluster.Swarm.Lab.Container(old, $"{cluster.Topology.Name}_patroni-{old}");
         (await cluster.Swarm.Lab.Docker(old, "pause", container)).Succeeded();
         await writer.WaitForRows(20, s_bound);

@@ -17,7 +17,7 @@ internal sealed class LeaderProcessKilled : Scenario
     }
 }
 
-/// <summary>Swarm can restart the member before its lock expires, so the leader does not have to change.</summary>
+/// <summary>If the lease decides, Swarm can restart the member before its lock expires, so the leader does not have to change.</summary>
 internal sealed class LeaderContainerKilled : Scenario
 {
     public override Clients MayInterrupt => Clients.All;
