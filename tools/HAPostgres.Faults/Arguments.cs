@@ -44,7 +44,8 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
 
     public string Stack => Results.FaultResult.NameOf(HandWritten, Release);
 
-    /// <summary>The arguments for each cluster, in order. A comparison deploys every stack again for each run.</summary>
+    /// <summary>The arguments for each cluster, in order.</summary>
+    /// <remarks>A comparison reverses the order of the stacks in every second round. Consecutive runs of a stack share a cluster.</remarks>
     public IEnumerable<Arguments> Deployments()
     {
         if (!Compare)
@@ -52,7 +53,16 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
         Arguments product = this with { Runs = 1, Release = null };
         Arguments baseline = product with { HandWritten = true, Faults = [.. Faults.Intersect(Running.HandWritten.Faults)] };
         Arguments[] round = Release is null ? [product, baseline] : [product, product with { Release = Release }, baseline];
-        return Enumerable.Range(0, Runs).SelectMany(_ => round).Where(static a => a.Faults.Count > 0);
+        IEnumerable<Arguments> runs = Enumerable.Range(0, Runs).SelectMany(i => i % 2 == 0 ? round : Enumerable.Reverse(round));
+        List<Arguments> deployments = [];
+        foreach (Arguments run in runs.Where(static a => a.Faults.Count > 0))
+        {
+            if (deployments is [.., var last] && last.Stack == run.Stack)
+                deployments[^1] = last with { Runs = last.Runs + 1 };
+            else
+                deployments.Add(run);
+        }
+        return deployments;
     }
 
     /// <param name="known">The names of all faults, which are run where none is named.</param>

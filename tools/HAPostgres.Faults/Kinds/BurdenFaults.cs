@@ -29,14 +29,15 @@ internal static class BurdenFaults
         new()
         {
             Name = "disk-hangs",
-            What = "the leader's data disk hangs for 60 s",
+            What = "the leader's data disk hangs for up to 60 s",
             Explanation =
                 "Commits block, but Patroni keeps renewing the leader lock. `watch-postmaster` stops the container after 15 to 19 s "
-                + "without a completed write. A replica is promoted when the lock expires.",
+                + "without a completed write. The replicas then release the lock.",
             Inject = static scene => scene.FreezeDisk(scene.Leader),
             Heal = static scene => scene.ThawDisk(scene.Leader),
             Hold = TimeSpan.FromSeconds(60),
             Lasts = true,
+            EndsAfterFailover = true,
             Estimate = "the leader's disk hangs",
         },
         new()

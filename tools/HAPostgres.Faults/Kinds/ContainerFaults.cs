@@ -30,8 +30,8 @@ internal static class ContainerFaults
             Name = "container-kill",
             What = "the leader's container is killed",
             Explanation =
-                "Swarm restarts the container immediately. The member still holds the lock, and remains the leader if PostgreSQL "
-                + "recovers within `primaryStartTimeout`. Otherwise, a replica is promoted, at the latest when the lock expires.",
+                "The replication connections close, so the replicas release the lock after a fifth of `leaderSilenceTimeout`. Swarm "
+                + "restarts the container, and its member rejoins as a replica.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.Patroni(scene.Leader)),
             HasTimeline = true,
             Estimate = Killed,
@@ -40,15 +40,16 @@ internal static class ContainerFaults
         new()
         {
             Name = "container-pause",
-            What = "the leader's container is frozen for 50 s (`docker pause`)",
+            What = "the leader's container is frozen (`docker pause`)",
             Explanation =
-                "Connections stay open but get no response. A replica is promoted when the lock expires. After the container "
-                + "resumes, no replica confirms its commits, and Patroni demotes it in its next loop.",
+                "Connections stay open but get no response. The replicas release the lock after twice `leaderSilenceTimeout`. After "
+                + "the container resumes, no replica confirms its commits, and the former leader is demoted.",
             Inject = static scene => scene.DockerOn(scene.Leader, "pause", scene.Patroni(scene.Leader)),
             Heal = static scene => scene.Thaw(scene.Leader, scene.Patroni(scene.Leader)),
             Hold = TimeSpan.FromSeconds(50),
             Lasts = true,
-            Estimate = HostFaults.LeadersHost,
+            EndsAfterFailover = true,
+            Estimate = "the leader's container is frozen",
         },
         new()
         {
@@ -69,6 +70,7 @@ internal static class ContainerFaults
                 "Its connections close. Clients of ports 5000 and 5001 try the next host, or wait for Swarm to restart HAProxy. "
                 + "PgBouncer keeps using the last known leader.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.HAProxy(scene.Leader)),
+            HitsClientHost = true,
             Estimate = PoolerLost,
             ClientsShare = s_connect,
         },
@@ -78,6 +80,7 @@ internal static class ContainerFaults
             What = "PgBouncer is killed on the client's host",
             Explanation = "Its connections close, and clients try the next host in their list.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.PgBouncer(scene.Leader)),
+            HitsClientHost = true,
             Estimate = PoolerLost,
             ClientsShare = s_connect,
         },

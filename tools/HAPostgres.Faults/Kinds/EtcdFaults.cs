@@ -12,15 +12,15 @@ internal static class EtcdFaults
             Name = "etcd-one",
             What = "the etcd leader is frozen for 40 s",
             Explanation = "The other two etcd members elect a leader within seconds. Patroni keeps the leader lock.",
-            Inject = static scene => scene.FreezeEtcd(scene.EtcdLeader),
-            Heal = static scene => scene.ThawEtcd(scene.EtcdLeader),
+            Inject = static async scene => await scene.FreezeEtcd(await scene.EtcdLeaderNow()),
+            Heal = static scene => Task.WhenAll(scene.Hosts.Select(scene.ThawEtcd)),
             Hold = TimeSpan.FromSeconds(40),
             Lasts = true,
         },
         new()
         {
             Name = "etcd-two",
-            What = "two of three etcd members are frozen for 60 s",
+            What = "two of three etcd members are frozen for 30 s",
             Explanation =
                 "The lock cannot be renewed without a quorum. In failsafe mode, the leader keeps its role while it can reach all "
                 + "other members. No failover is possible until etcd recovers.",
@@ -34,7 +34,7 @@ internal static class EtcdFaults
                 await scene.ThawEtcd(scene.Synchronous);
                 await scene.ThawEtcd(scene.Other);
             },
-            Hold = TimeSpan.FromSeconds(60),
+            Hold = Fault.BeyondLease,
             Lasts = true,
             Estimate = "2 of 3 etcd members fail",
         },

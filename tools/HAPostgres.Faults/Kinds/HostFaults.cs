@@ -7,63 +7,69 @@ internal static class HostFaults
 
     private const string CutOff = "a network partition isolates the leader's host";
 
-    private const string Short =
-        "A partition shorter than `ttl` may not cause a failover. The leader renews its lock when etcd is reachable again, "
-        + "and waiting commits complete after TCP retransmits.";
-
-    private const string Long =
-        "The leader loses etcd and its replicas, acknowledges no commits, and demotes itself. A synchronous replica is "
-        + "promoted when the lock expires. The overlay network can take up to a minute to recover afterward, and Swarm "
+    private const string Partition =
+        "The replicas release the lock after `leaderSilenceTimeout`, and one of them is promoted. The isolated leader acknowledges no "
+        + "commits and stops PostgreSQL. After a long partition, the overlay network can take up to a minute to recover, and Swarm "
         + "replaces the containers of a host that it has marked as down.";
+
+    private const string WithEtcdLeader =
+        "The replicas can release the lock only after etcd has elected a new leader. That election renews all leases, so the "
+        + "baseline waits for another `ttl`.";
+
+    private static readonly Fault s_cut = Cut(40) with
+    {
+        Name = "host-cut",
+        What = "the leader's host is partitioned",
+        EndsAfterFailover = true,
+        EtcdLeader = EtcdPlacement.OnReplicaHost,
+    };
+
+    private static readonly Fault s_power = s_cut with
+    {
+        Name = "host-power",
+        What = "the leader's host loses power",
+        Explanation =
+            "The failover is the same as for a partition. After the host boots, its member runs `pg_rewind` and rejoins as a replica.",
+        Inject = static scene => scene.Lab.KillEngine(scene.Leader),
+        Heal = static scene => scene.Lab.StartEngine(scene.Leader),
+    };
 
     public static IEnumerable<Fault> All { get; } =
     [
-        Cut(5, Short),
-        Cut(15, Short),
-        Cut(25, Long),
-        Cut(40, Long),
-        Cut(90, Long),
-        new()
+        s_cut,
+        Cut(5),
+        Cut(15),
+        Cut(25),
+        Cut(90),
+        s_power,
+        s_cut with
         {
-            Name = "host-power",
-            What = "the leader's host loses power for 40 s",
-            Explanation =
-                "The failover is the same as for a partition. After the host boots, its member runs `pg_rewind` and rejoins as a "
-                + "replica.",
-            Inject = static scene => scene.Lab.KillEngine(scene.Leader),
-            Heal = static scene => scene.Lab.StartEngine(scene.Leader),
-            Hold = TimeSpan.FromSeconds(40),
-            Lasts = true,
-            Estimate = CutOff,
+            Name = "host-cut-etcd-leader",
+            What = "a host that runs both the leader and the etcd leader is partitioned",
+            Explanation = WithEtcdLeader,
+            EtcdLeader = EtcdPlacement.OnLeaderHost,
+        },
+        s_power with
+        {
+            Name = "host-power-etcd-leader",
+            What = "a host that runs both the leader and the etcd leader loses power",
+            Explanation = WithEtcdLeader,
+            EtcdLeader = EtcdPlacement.OnLeaderHost,
         },
         new()
         {
             Name = "replica-host-cut",
-            What = "a synchronous replica's host is partitioned for 40 s",
+            What = "a synchronous replica's host is partitioned for 30 s",
             Explanation =
                 "With `synchronousMode` set to `on`, commits wait for `wal_sender_timeout` and for Patroni to select another "
                 + "synchronous replica. With `quorum`, the other replica confirms them.",
             Inject = static scene => scene.Lab.Cut(scene.Synchronous),
             Heal = static scene => scene.Lab.Heal(scene.Synchronous),
-            Hold = TimeSpan.FromSeconds(40),
+            Hold = Fault.BeyondLease,
             Lasts = true,
+            KeepsLeader = true,
             Suffers = static scene => [scene.Synchronous],
             Estimate = "a synchronous replica's host fails",
-        },
-        new()
-        {
-            Name = "host-etcd-leader",
-            What = "a host that runs both the leader and the etcd leader is partitioned for 40 s",
-            Explanation = "The new etcd leader renews all leases, so the leader lock can last for another `ttl`.",
-            Inject = static async scene =>
-            {
-                await scene.MoveEtcdLeader(scene.Leader);
-                await scene.Lab.Cut(scene.Leader);
-            },
-            Heal = static scene => scene.Lab.Heal(scene.Leader),
-            Hold = TimeSpan.FromSeconds(40),
-            Lasts = true,
-            Estimate = CutOff,
         },
         new()
         {
@@ -107,12 +113,12 @@ internal static class HostFaults
         },
     ];
 
-    private static Fault Cut(int seconds, string explanation) =>
+    private static Fault Cut(int seconds) =>
         new()
         {
             Name = $"host-cut-{seconds}",
             What = $"the leader's host is partitioned for {seconds} s",
-            Explanation = explanation,
+            Explanation = Partition,
             Inject = static scene => scene.Lab.Cut(scene.Leader),
             Heal = static scene => scene.Lab.Heal(scene.Leader),
             Hold = TimeSpan.FromSeconds(seconds),

@@ -17,6 +17,7 @@ internal static class RotationFaults
             Explanation =
                 "Members authenticate with certificates until all of them have the new passwords, so failover and rejoining work. "
                 + "If `secrets rotate` fails, it is rerun. The run includes its restarts and its switchover.",
+            HitsClientHost = true,
             Inject = static scene =>
                 During(scene, () => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.Patroni(scene.Leader))),
         },
@@ -27,6 +28,7 @@ internal static class RotationFaults
             Explanation =
                 "Recovery is the same as for `rotation-container-kill`. `secrets rotate` can fail while the Swarm managers elect a "
                 + "leader.",
+            HitsClientHost = true,
             Inject = static scene => During(scene, async () =>
                 {
                     await scene.Lab.Cut(scene.Leader);

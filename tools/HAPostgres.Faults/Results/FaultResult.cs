@@ -25,6 +25,10 @@ internal sealed record FaultResult(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool DuringRotation { get; init; }
 
+    /// <inheritdoc cref="Faults.Fault.KeepsLeader"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsLeader { get; init; }
+
     /// <summary>The commit of the earlier release that was measured, or null for the checkout.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Release { get; init; }
@@ -46,7 +50,7 @@ internal sealed record FaultResult(
         : "Earlier release";
 
     public static FaultResult Of(Fault fault, int version, TimeSpan? worstCase, Conditions conditions) =>
-        new(fault.Name, version, worstCase?.TotalSeconds, fault.Compared, conditions, []);
+        new(fault.Name, version, worstCase?.TotalSeconds, fault.Compared, conditions, []) { KeepsLeader = fault.KeepsLeader };
 
     /// <summary>What follows a name where the cluster is not the example at rest.</summary>
     public string Variant() => (TransactionPooling ? ", transaction pooling" : "") + (DuringRotation ? ", during a rotation" : "");

@@ -14,6 +14,7 @@ internal static class MatrixTable
         "New on 6432",
         "New on 5000",
         "Reads on 5001",
+        "HAPostgres.Client",
         "Errors",
         "Redundancy restored",
         "Lost, unexpected, split-brain, anomalies",

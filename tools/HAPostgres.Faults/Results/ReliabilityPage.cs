@@ -14,6 +14,7 @@ internal static class ReliabilityPage
         "New on 6432",
         "New on 5000",
         "Reads on 5001",
+        "HAPostgres.Client",
         "Redundancy restored",
         "Computed worst case",
     ];

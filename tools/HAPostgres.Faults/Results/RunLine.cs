@@ -5,9 +5,9 @@ namespace HAPostgres.Faults.Results;
 /// <summary>One run on one line, as soon as it is over.</summary>
 internal static class RunLine
 {
-    public static string Of(Fault fault, int number, RunResult run)
+    public static string Of(Fault fault, int number, RunResult run, TimeSpan wallTime)
     {
-        string name = $"{fault.Name} {number}";
+        string name = $"{fault.Name} {number} ({wallTime.TotalSeconds:0} s)";
         if (run.NotJudged is { } reason)
             return $"{name}: inconclusive: {reason}";
         string gaps = string.Join(", ", run.Gaps.OrderBy(static g => g.Key).Select(static g => $"{g.Key} {Seconds(g.Value)}"));
@@ -26,7 +26,7 @@ internal static class RunLine
             + string.Concat(run.Others.Select(static o => $"{o.Key}: {o.Value}; "))
             + $"{run.Leader} -> {run.Successor}; load {run.Load.ToString("0.0", CultureInfo.InvariantCulture)}"
             + (run.Timeline is { } timeline ? $"; helpers used {timeline.Helpers.Values.Sum()} ms of CPU time" : "")
-            + string.Concat(run.Evidence.Concat(run.History?.Wrong ?? []).Select(static e => $"\n  {e}"));
+            + string.Concat(run.Evidence.Concat(run.Violations).Concat(run.History?.Wrong ?? []).Select(static e => $"\n  {e}"));
     }
 
     private static string Seconds(double seconds) => string.Create(CultureInfo.InvariantCulture, $"{seconds:0.0} s");

@@ -24,6 +24,15 @@ internal sealed record RunResult
     /// <summary>The host that led after.</summary>
     public string? Successor { get; init; }
 
+    /// <summary>Whether a promotion occurred.</summary>
+    public bool TimelineChanged { get; init; }
+
+    [JsonIgnore]
+    public bool FailedOver => TimelineChanged || Leader != Successor;
+
+    /// <inheritdoc cref="Running.Scene.Violations"/>
+    public IReadOnlyList<string> Violations { get; init; } = [];
+
     /// <summary>The longest time without an acknowledged statement, in seconds.</summary>
     public IReadOnlyDictionary<Port, double> Gaps { get; init; } = new Dictionary<Port, double>();
 

@@ -23,6 +23,8 @@ internal static class Verdict
             // The losses of a stack that is measured for comparison are published, but do not fail the command.
             if (!result.IsProduct)
                 continue;
+            if (result.KeepsLeader && run.FailedOver)
+                yield return $"{name}: false alarm: the leader or its timeline changed ({run.Leader} -> {run.Successor})";
             if (run.Lost > 0)
                 yield return $"{name}: {run.Lost} acknowledged rows were lost";
             if (run.Unasked > 0)
@@ -43,7 +45,7 @@ internal static class Verdict
                 if (run.Others.GetValueOrDefault(plain) is { Lost: > 0 } units)
                     yield return $"{name}: an application on plain {plain} lost {units.Lost} acknowledged rows";
             }
-            foreach (string fault in run.DirectoryFaults.Concat(run.ArchiveFaults))
+            foreach (string fault in run.DirectoryFaults.Concat(run.ArchiveFaults).Concat(run.Violations))
                 yield return $"{name}: {fault}";
             if (result.WorstCase is double worst && run.Gaps[result.Compared] > worst)
                 yield return string.Create(

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using HAPostgres.Cluster;
 using HAPostgres.Faults.Results;
 using Npgsql;
@@ -12,13 +11,15 @@ internal sealed class Application(ApplicationKind kind, IAsyncDisposable databas
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
-    private readonly ConcurrentQueue<long> _acknowledged = [];
     private readonly ConcurrentQueue<string> _exceptions = [];
     private readonly CancellationTokenSource _stop = new();
     private TimeSpan _longest;
     private Task _work = Task.CompletedTask;
 
     public ApplicationKind Kind => kind;
+
+    /// <summary>The completed units of work.</summary>
+    public Ledger Ledger { get; } = new();
 
     public void Start() => _work = Task.Run(WriteAsync);
 
@@ -38,9 +39,9 @@ internal sealed class Application(ApplicationKind kind, IAsyncDisposable databas
         while (await rows.ReadAsync())
             found.Add(rows.GetInt64(0));
         return new(
-            _acknowledged.Count,
+            Ledger.Attempts.Length,
             [.. _exceptions],
-            _acknowledged.Except(found).Count(),
+            Ledger.Attempts.Select(static a => a.Id).Except(found).Count(),
             found.Count - found.Distinct().Count(),
             Math.Round(_longest.TotalSeconds, 1)
         );
@@ -50,11 +51,11 @@ internal sealed class Application(ApplicationKind kind, IAsyncDisposable databas
     {
         for (long id = 1; !_stop.IsCancellationRequested; id++)
         {
-            long begun = Stopwatch.GetTimestamp();
+            TimeSpan begun = Ledger.Now;
             try
             {
                 await write(new() { Kind = kind, Id = id });
-                _acknowledged.Enqueue(id);
+                Ledger.Add(new(id, begun, Ledger.Now, Outcome.Acknowledged));
             }
 #pragma warning disable CA1031 // Whatever reaches an application counts.
             catch (Exception exception)
@@ -62,7 +63,7 @@ internal sealed class Application(ApplicationKind kind, IAsyncDisposable databas
             {
                 _exceptions.Enqueue(Failure.KindOf(exception));
             }
-            TimeSpan took = Stopwatch.GetElapsedTime(begun);
+            TimeSpan took = Ledger.Now - begun;
             _longest = took > _longest ? took : _longest;
             await Task.Delay(s_pause);
         }

@@ -42,16 +42,15 @@ internal sealed class FaultCluster : IDisposable
         await Whole.WaitUntilHealthy(bound).WaitAsync(cancel);
         await Whole.WaitUntilHostsAreBack(bound).WaitAsync(cancel);
         int[] ports = [Topology.PgBouncer.Port, Topology.HAProxy.PrimaryPort, Topology.HAProxy.ReplicasPort];
-        foreach (string host in Topology.Hosts.Select(static h => h.Name))
+        await Task.WhenAll(Topology.Hosts.SelectMany(host => ports.Select(port => UntilRespondsAsync(host.Name, port))));
+
+        async Task UntilRespondsAsync(string host, int port)
         {
-            foreach (int port in ports)
+            while (await WhyNotAsync(Whole.ConnectionString(port, host)) is { } why)
             {
-                while (await WhyNotAsync(Whole.ConnectionString(port, host)) is { } why)
-                {
-                    if (DateTime.UtcNow > end)
-                        throw new TimeoutException($"{host}:{port} did not respond within {bound}: {why}");
-                    await Task.Delay(500, cancel);
-                }
+                if (DateTime.UtcNow > end)
+                    throw new TimeoutException($"{host}:{port} did not respond within {bound}: {why}");
+                await Task.Delay(500, cancel);
             }
         }
     }

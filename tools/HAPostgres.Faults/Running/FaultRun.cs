@@ -9,14 +9,18 @@ using Npgsql;
 namespace HAPostgres.Faults.Running;
 
 /// <summary>One run of one fault: from a whole cluster, through the fault, to a whole cluster, and the check of every row.</summary>
-internal sealed class FaultRun(FaultCluster cluster, Fault fault)
+/// <param name="phase">See <see cref="FaultTiming.Phase"/>.</param>
+internal sealed class FaultRun(FaultCluster cluster, Fault fault, double phase)
 {
     /// <summary>Bounds against hanging; what is not over by then cannot be judged.</summary>
     private static readonly TimeSpan s_begin = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan s_whole = TimeSpan.FromMinutes(6);
 
-    /// <summary>After the healing and the last client, for what comes late.</summary>
+    /// <summary>The clients keep running for at least this long after the recovery, to detect a late interruption.</summary>
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(5);
+
+    /// <summary>The position of etcd's leader is verified this long before the injection.</summary>
+    private static readonly TimeSpan s_verify = TimeSpan.FromSeconds(0.5);
 
     private const string Begin = "waiting for a healthy cluster";
 
@@ -41,19 +45,27 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
             await using WriterWatch directories = WriterWatch.Start(cluster.Lab);
             await using MemberWatch members = MemberWatch.Start(cluster.Topology, directories.PostgresOn);
             await using MixedWorkload workload = cluster.StartWorkload();
-            await workload.WaitUntilWorking().WaitAsync(cancel);
-            await using RunClients clients = await RunClients.StartAsync(cluster.Whole, cluster.Lab, scene.Leader, fault.Suffers(scene));
+            await using IAsyncDisposable? placed = await scene.PlaceEtcdLeader(fault.EtcdLeader);
+            Task<TimeSpan> renewal = RenewalAsync(scene, workload, cancel);
+            string[] hosts = [scene.Leader, scene.Synchronous, scene.Other],
+                hit = fault.Suffers(scene),
+                measured = fault.MeasuredHosts(hosts, hit);
+            await using RunClients clients = await RunClients.StartAsync(cluster.Whole, cluster.Lab, hosts, measured, hit);
             scene.Clients = clients;
+            TimeSpan renewed = await renewal;
             await using CpuRecording? recording = fault.HasTimeline ? await CpuRecording.StartAsync() : null;
 
             step = "injecting the fault";
+            TimeSpan moment = FaultTiming.Injection(renewed, cluster.Topology.Patroni.LoopWait.TimeSpan, phase, Ledger.Now + s_verify);
+            await UntilAsync(moment - s_verify, cancel);
+            await scene.VerifyEtcdLeader(fault.EtcdLeader);
+            await UntilAsync(moment, cancel);
             TimeSpan injected = Ledger.Now;
             try
             {
                 await fault.Inject(scene);
-                TimeSpan left = injected + fault.Hold - Ledger.Now;
-                if (left > TimeSpan.Zero)
-                    await Task.Delay(left, cancel);
+                while (Ledger.Now < injected + fault.Hold && !(fault.EndsAfterFailover && clients.HaveResumed))
+                    await Task.Delay(100, cancel);
             }
             finally
             {
@@ -65,8 +77,7 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
 
             step = "waiting for recovery";
             await cluster.UntilWholeAsync(s_whole, cancel);
-            await clients.WaitForAll(s_whole).WaitAsync(cancel);
-            await Task.Delay(s_settle, cancel);
+            await Task.WhenAll(clients.WaitForAll(s_whole), Task.Delay(s_settle, cancel)).WaitAsync(cancel);
             step = "checking the results";
             TimeSpan end = Ledger.Now;
             await clients.StopAsync();
@@ -75,6 +86,7 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
                 : await TimelineReader.ReadAsync(
                     $"{cluster.Stack.Replace(' ', '-')}-{fault.Name}",
                     scene,
+                    measured[0],
                     recording,
                     clients.LongestInterval(Port.Pool, injected, end)
                 );
@@ -94,6 +106,8 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
                 Load = load,
                 Leader = scene.Leader,
                 Successor = await scene.LeaderNow(),
+                TimelineChanged = clients.TimelineChanged,
+                Violations = scene.Violations,
                 Gaps = clients.Gaps(injected, end).ToDictionary(static g => g.Key, static g => Math.Round(g.Value.TotalSeconds, 2)),
                 Timeline = timeline,
                 Failures = clients.Failures(),
@@ -125,6 +139,16 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
             return RunResult.NotJudgedBecause(at, load, begun: step != Begin, $"{step}: {exception.Message} ({Failure.KindOf(exception)})");
         }
     }
+
+    /// <summary>Waits until the workload runs and an early release is allowed, and returns the moment of the next lease renewal.</summary>
+    private static async Task<TimeSpan> RenewalAsync(Scene scene, MixedWorkload workload, CancellationToken cancel)
+    {
+        await Task.WhenAll(workload.WaitUntilWorking(), scene.UntilEarlyReleaseIsAllowed(cancel)).WaitAsync(cancel);
+        return await scene.NextRenewal();
+    }
+
+    private static Task UntilAsync(TimeSpan moment, CancellationToken cancel) =>
+        Task.Delay(TimeSpan.FromTicks(Math.Max(0, (moment - Ledger.Now).Ticks)), cancel);
 
     private static double Load() => double.Parse(File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 }

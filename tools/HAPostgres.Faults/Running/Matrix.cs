@@ -21,7 +21,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
             if (deployment.Seed is int first)
                 await RunSeriesAsync(running.Cluster, deployment, first, cancel);
             else
-                await RunFaultsAsync(running.Cluster, deployment, cancel);
+                await RunFaultsAsync(running.Cluster, deployment, arguments.Runs, cancel);
             if (deployment.DuringRotation)
                 await HalfRotation.EndAsync(running.Cluster);
         }
@@ -51,7 +51,8 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         }
     }
 
-    private async Task RunFaultsAsync(FaultCluster cluster, Arguments arguments, CancellationToken cancel)
+    /// <param name="allRuns">The number of runs of each fault on all deployments of this stack.</param>
+    private async Task RunFaultsAsync(FaultCluster cluster, Arguments arguments, int allRuns, CancellationToken cancel)
     {
         RecoveryEstimate estimate = RecoveryEstimate.Of(cluster.Topology);
         foreach (Fault fault in FaultCatalogue.All.Where(f => arguments.Faults.Contains(f.Name)))
@@ -60,9 +61,9 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
                 ?? FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions);
             for (int i = 0; i < arguments.Runs; i++)
             {
-                RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
+                RunResult run = await new FaultRun(cluster, fault, FaultTiming.Phase(result.Runs.Count, allRuns)).RunAsync(cancel);
                 result = Store(result with { Runs = [.. result.Runs, run] }, arguments);
-                await Console.Out.WriteLineAsync(RunLine.Of(fault, result.Runs.Count, run), cancel);
+                await Console.Out.WriteLineAsync(RunLine.Of(fault, result.Runs.Count, run, DateTimeOffset.UtcNow - run.At), cancel);
                 if (run.NotJudged is null && Verdict.Of(result with { Runs = [run] }).Any())
                     await KeepLogsAsync(cluster, $"{fault.Name}-{result.Runs.Count}");
                 if (!run.Begun)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using HAPostgres.Cluster;
 using HAPostgres.Faults.Histories;
 using HAPostgres.Faults.Results;
@@ -5,7 +6,7 @@ using Npgsql;
 
 namespace HAPostgres.Faults.Running;
 
-/// <summary>All clients of a run: on this machine, by way of the leader's host first, and inside the hosts that suffer.</summary>
+/// <summary>All clients of a run: those on this machine, and the writers inside the hosts that the fault hits.</summary>
 internal sealed class RunClients : IAsyncDisposable
 {
     /// <summary>Npgsql would wait for ever for the answer to its request for TLS, in a host that loses power just then.</summary>
@@ -16,8 +17,8 @@ internal sealed class RunClients : IAsyncDisposable
     /// <summary>A new connection costs a PostgreSQL of the lab some 30 ms of its processor.</summary>
     private static readonly TimeSpan s_new = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<(Port Port, MeasuringWriter Writer)> _writers = [];
-    private readonly List<MeasuringWriter> _inside = [];
+    private readonly ConcurrentQueue<(Port Port, MeasuringWriter Writer)> _writers = [];
+    private readonly ConcurrentQueue<MeasuringWriter> _inside = [];
     private readonly List<ListClient> _transactions = [];
     private ListClient? _replicaTransactions;
     private StatementClient? _reader;
@@ -29,40 +30,41 @@ internal sealed class RunClients : IAsyncDisposable
 
     private IEnumerable<MeasuringWriter> AllWriters => [.. _writers.Select(static w => w.Writer), .. _inside];
 
-    public static async Task<RunClients> StartAsync(LabCluster cluster, Lab lab, string via, string[] suffers)
+    /// <summary>Whether a write was acknowledged on another timeline than the first write.</summary>
+    public bool TimelineChanged => Writes().Any(a => a.Timeline > FirstTimeline);
+
+    /// <inheritdoc cref="FaultTiming.HaveResumed"/>
+    public bool HaveResumed => FaultTiming.HaveResumed([.. Ledgers().Select(static l => l.Ledger.Acknowledged)], FirstTimeline);
+
+    private int FirstTimeline => _writers.First().Writer.Ledger.Acknowledged[0].Timeline;
+
+    private Ledger ClientLedger => _applications.Single(static a => a.Kind == ApplicationKind.Client).Ledger;
+
+    /// <param name="hosts">The host list of the applications and the transactions.</param>
+    /// <param name="measured">The host list of the clients that measure the ports.</param>
+    /// <param name="suffers">The hosts that get writers inside their networks.</param>
+    public static async Task<RunClients> StartAsync(LabCluster cluster, Lab lab, string[] hosts, string[] measured, string[] suffers)
     {
         int pool = cluster.Topology.PgBouncer.Port,
             primary = cluster.Topology.HAProxy.PrimaryPort;
-        string[] hosts = [via, .. cluster.Topology.Hosts.Select(static h => h.Name).Where(h => h != via)];
         RunClients clients = new();
         try
         {
-            (Port, int, ClientOptions)[] writers =
-            [
-                (Port.Pool, pool, new(s_open)),
-                (Port.Primary, primary, new(s_open)),
-                (Port.NewPool, pool, new(s_new, KeepsConnection: false)),
-                (Port.NewPrimary, primary, new(s_new, KeepsConnection: false)),
-            ];
-            foreach ((Port port, int number, ClientOptions options) in writers)
-                clients._writers.Add((port, await MeasuringWriter.Start(cluster.ConnectionString(number, hosts), TableOf(port), options)));
-            foreach (string host in suffers)
-            {
-                ClientOptions inside = new(s_open, Namespace: lab.NetworkOf(host));
-                foreach (int number in (int[])[pool, primary])
-                {
-                    string own = cluster.ConnectionString(number, host) + Keepalive;
-                    clients._inside.Add(await MeasuringWriter.Start(own, $"inside_{host}_{number}", inside));
-                }
-            }
-            string replicas = cluster.ConnectionString(cluster.Topology.HAProxy.ReplicasPort, hosts);
-            clients._reader = StatementClient.Start(replicas, new(s_open), Read);
+            clients._applications = await Applications.StartAsync(cluster.Topology, cluster.ConnectionString(pool, hosts));
             await ListClient.PrepareAsync(cluster.ConnectionString(primary));
             foreach (int number in (int[])[pool, primary, pool, primary])
                 clients._transactions.Add(ListClient.OfLeader(cluster.ConnectionString(number, hosts), clients._transactions.Count + 1));
-            clients._replicaTransactions = ListClient.OfReplicas(replicas, clients._transactions.Count + 1);
-            clients._applications = await Applications.StartAsync(cluster.Topology, cluster.ConnectionString(pool, hosts));
-            await clients._reader.WaitFor(5, TimeSpan.FromSeconds(20));
+            await Task.WhenAll([
+                StartWriterAsync(Port.Pool, pool, new(s_open)),
+                StartWriterAsync(Port.Primary, primary, new(s_open)),
+                StartWriterAsync(Port.NewPool, pool, new(s_new, KeepsConnection: false)),
+                StartWriterAsync(Port.NewPrimary, primary, new(s_new, KeepsConnection: false)),
+                .. suffers.SelectMany(host => (Task[])[StartInsideAsync(host, pool), StartInsideAsync(host, primary)]),
+            ]);
+            int replicas = cluster.Topology.HAProxy.ReplicasPort;
+            clients._reader = StatementClient.Start(cluster.ConnectionString(replicas, measured), new(s_open), Read);
+            clients._replicaTransactions = ListClient.OfReplicas(cluster.ConnectionString(replicas, hosts), clients._transactions.Count + 1);
+            await Task.WhenAll(clients._reader.WaitFor(5, TimeSpan.FromSeconds(20)), clients.WaitForClient());
             return clients;
         }
         catch
@@ -70,14 +72,25 @@ internal sealed class RunClients : IAsyncDisposable
             await clients.DisposeAsync();
             throw;
         }
+
+        async Task StartWriterAsync(Port port, int number, ClientOptions options) =>
+            clients._writers.Enqueue((port, await MeasuringWriter.Start(cluster.ConnectionString(number, measured), TableOf(port), options)));
+
+        async Task StartInsideAsync(string host, int number)
+        {
+            string own = cluster.ConnectionString(number, host) + Keepalive;
+            clients._inside.Enqueue(await MeasuringWriter.Start(own, $"inside_{host}_{number}", new(s_open, Namespace: lab.NetworkOf(host))));
+        }
     }
 
     /// <summary>Waits until every writer and the reader get answers again: a writer that stays silent shows no second primary.</summary>
-    public async Task WaitForAll(TimeSpan bound)
+    public Task WaitForAll(TimeSpan bound) =>
+        Task.WhenAll([.. AllWriters.Select(w => w.WaitForRows(5, bound)), _reader!.WaitFor(5, bound), WaitForClient()]);
+
+    private Task WaitForClient()
     {
-        foreach (MeasuringWriter writer in AllWriters)
-            await writer.WaitForRows(5, bound);
-        await _reader!.WaitFor(5, bound);
+        int done = ClientLedger.Attempts.Length;
+        return LabCluster.Until(() => Task.FromResult(ClientLedger.Attempts.Length > done), "HAPostgres.Client completes no unit of work");
     }
 
     public async Task StopAsync()
@@ -151,7 +164,7 @@ internal sealed class RunClients : IAsyncDisposable
     }
 
     private IEnumerable<(Port Port, Ledger Ledger)> Ledgers() =>
-        [.. _writers.Select(static w => (w.Port, w.Writer.Ledger)), (Port.Replicas, _reader!.Ledger)];
+        [.. _writers.Select(static w => (w.Port, w.Writer.Ledger)), (Port.Replicas, _reader!.Ledger), (Port.Client, ClientLedger)];
 
     private static string TableOf(Port port) => $"through_{port}";
 

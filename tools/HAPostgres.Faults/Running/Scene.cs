@@ -1,4 +1,3 @@
-using System.Text.Json;
 using HAPostgres.Cluster;
 using HAPostgres.Runtime.Cluster;
 
@@ -10,7 +9,6 @@ internal sealed class Scene
     private readonly LabCluster _cluster;
     private readonly Func<string[], Task<ShellResult>> _program;
     private readonly Dictionary<string, string> _containers = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, string[]> _addresses = new(StringComparer.Ordinal);
     private readonly List<(string Host, string[] Prefix, string Table, string[] Rule)> _rules = [];
 
     private Scene(Lab lab, LabCluster cluster, Func<string[], Task<ShellResult>> program) =>
@@ -29,8 +27,7 @@ internal sealed class Scene
     /// <summary>The third host.</summary>
     public required string Other { get; init; }
 
-    /// <summary>The host of etcd's leader.</summary>
-    public required string EtcdLeader { get; init; }
+    public ClusterTopology Topology => _cluster.Topology;
 
     /// <summary>Containers of etcd, by host.</summary>
     public IEnumerable<(string Host, string Container)> EtcdContainers =>
@@ -47,7 +44,6 @@ internal sealed class Scene
             Synchronous = synchronous,
             Other = cluster.Topology.Hosts.Select(static h => h.Name).Single(h => h != leader && h != synchronous),
             DeployEdit = deployEdit,
-            EtcdLeader = await EtcdLeaderAsync(lab, cluster.Topology),
         };
         foreach (string host in scene.Hosts)
             await scene.LookAtContainersAsync(host);
@@ -82,6 +78,9 @@ internal sealed class Scene
 
     /// <summary>What a fault began and the run has to end.</summary>
     public List<IAsyncDisposable> Begun { get; } = [];
+
+    /// <summary>The guarantees that the fault itself found violated.</summary>
+    public List<string> Violations { get; } = [];
 
     /// <summary>A script of the host's own, outside of any container.</summary>
     public async Task OnHost(string host, string script) => (await Lab.Exec(host, "bash", "-c", script)).Succeeded();
@@ -125,7 +124,7 @@ internal sealed class Scene
             await DockerOn(host, "unpause", container);
     }
 
-    private async Task<bool> Has(string host, string status, string container) =>
+    public async Task<bool> Has(string host, string status, string container) =>
         (await Lab.Docker(host, "ps", "--quiet", "--no-trunc", "--filter", $"status={status}"))
             .Succeeded()
             .Output.Contains(container, StringComparison.Ordinal);
@@ -139,18 +138,6 @@ internal sealed class Scene
     {
         string member = _cluster.Topology.Etcd.Members.Single(m => m.Host == host).Name;
         return DockerOn(host, "service", "update", "--force", "--detach", $"{_cluster.Topology.Name}_{member}");
-    }
-
-    /// <summary>Hands etcd's leadership to its member on a host.</summary>
-    public async Task MoveEtcdLeader(string host)
-    {
-        if (host == EtcdLeader)
-            return;
-        string member = _cluster.Topology.Etcd.Members.Single(m => m.Host == host).Name;
-        // A line of the list: id, status, name, addresses.
-        string list = (await Etcdctl(EtcdLeader, "member", "list")).Output;
-        string id = list.Split('\n').Select(static l => l.Split(", ")).Single(f => f.Length > 2 && f[2] == member)[0];
-        await Etcdctl(EtcdLeader, "move-leader", id);
     }
 
     /// <summary>Waits until there is a leader and every other member follows it.</summary>
@@ -169,14 +156,15 @@ internal sealed class Scene
     public async Task Separate(string host, IEnumerable<(string Host, string Container)> from)
     {
         string[] inContainer = await NetworkOfAsync(host, Patroni(host));
-        foreach ((string other, string container) in from)
-        {
-            foreach (string address in _addresses[$"{other}/{container}"])
-            {
-                await AddRule(host, inContainer, "filter", ["INPUT", "-s", address, "-j", "DROP"]);
-                await AddRule(host, inContainer, "filter", ["OUTPUT", "-d", address, "-j", "DROP"]);
-            }
-        }
+        const string Format = "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}";
+        ShellResult[] found = await Task.WhenAll(from.Select(c => Lab.Docker(c.Host, "inspect", "--format", Format, c.Container)));
+        // Each rule takes a list, so that all addresses are cut off at the same moment.
+        string addresses = string.Join(
+            ',',
+            found.SelectMany(static r => r.Succeeded().Output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+        );
+        await AddRule(host, inContainer, "filter", ["INPUT", "-s", addresses, "-j", "DROP"]);
+        await AddRule(host, inContainer, "filter", ["OUTPUT", "-d", addresses, "-j", "DROP"]);
     }
 
     /// <summary>Lets a rule take all that comes to the first repository of backups.</summary>
@@ -216,9 +204,6 @@ internal sealed class Scene
 
     public string EtcdOn(string host) => Container(host, _cluster.Topology.Etcd.Members.Single(m => m.Host == host).Name);
 
-    private async Task<ShellResult> Etcdctl(string host, params string[] arguments) =>
-        (await Lab.Docker(host, ["exec", EtcdOn(host), "/usr/local/bin/entrypoint", "etcdctl", .. arguments])).Succeeded();
-
     private string Container(string host, string service) => _containers[$"{host}/{service}"];
 
     private async Task LookAtContainersAsync(string host)
@@ -230,41 +215,12 @@ internal sealed class Scene
             "haproxy",
             "pgbouncer",
         ];
-        foreach (string service in services)
-        {
-            string container = await FindAsync(host, service);
+        string[] containers = await Task.WhenAll(services.Select(service => FindAsync(host, service)));
+        foreach ((string service, string container) in services.Zip(containers))
             _containers[$"{host}/{service}"] = container;
-            const string Addresses = "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}";
-            string addresses = (await Lab.Docker(host, "inspect", "--format", Addresses, container)).Succeeded().Output;
-            _addresses[$"{host}/{container}"] = addresses.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        }
     }
 
     private Task<string> FindAsync(string host, string service) => Lab.Container(host, $"{_cluster.Topology.Name}_{service}");
-
-    /// <summary>Asks again while none leads: members are asked one after the other, and the leader may change in between.</summary>
-    private static async Task<string> EtcdLeaderAsync(Lab lab, ClusterTopology topology)
-    {
-        string? leader = null;
-        await LabCluster.Until(async () => (leader = await FindEtcdLeaderAsync(lab, topology)) is not null, "etcd has no leader");
-        return leader!;
-    }
-
-    private static async Task<string?> FindEtcdLeaderAsync(Lab lab, ClusterTopology topology)
-    {
-        foreach (EtcdMember member in topology.Etcd.Members)
-        {
-            string container = await lab.Container(member.Host, $"{topology.Name}_{member.Name}");
-            string[] command = ["exec", container, "/usr/local/bin/entrypoint", "etcdctl", "endpoint", "status", "--write-out", "json"];
-            string json = (await lab.Docker(member.Host, command)).Succeeded().Output;
-            JsonElement status = JsonElement.Parse(json[json.IndexOf('[', StringComparison.Ordinal)..])[0].GetProperty("Status");
-            ulong id = status.GetProperty("header").GetProperty("member_id").GetUInt64();
-            // etcd omits the field during an election.
-            if (status.TryGetProperty("leader", out JsonElement leader) && leader.GetUInt64() == id)
-                return member.Host;
-        }
-        return null;
-    }
 
     private sealed class RunningCommand(Task command) : IAsyncDisposable
     {

@@ -33,8 +33,8 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
             Lasts = true,
             Suffers = static scene => [.. scene.Hosts],
         };
-        RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
-        await Console.Out.WriteLineAsync(RunLine.Of(fault, 1, run), cancel);
+        RunResult run = await new FaultRun(cluster, fault, phase: 0).RunAsync(cancel);
+        await Console.Out.WriteLineAsync(RunLine.Of(fault, 1, run, DateTimeOffset.UtcNow - run.At), cancel);
         return FaultResult.Of(fault, cluster.Topology.Postgres.Version, null, conditions) with
         {
             Runs = [run],
