@@ -19,6 +19,9 @@ public class BorderTests
                 """ "patroni": { "members": ["a", "b"], "synchronousMode": "on" }, "objectives": { "dataLoss": "some" } """,
                 """ "patroni": { "members": ["b", "c"], "synchronousMode": "on" } """
             },
+            { "HAPG2043", Silence("1s"), Silence("999ms") },
+            { "HAPG2043", Silence("0s"), Silence("1ms") },
+            { "HAPG2043", Silence("19999ms"), Silence("20s") },
             { "HAPG2009", Asynchronous("on"), Asynchronous("remote_apply") },
             { "HAPG2009", Asynchronous("local"), Asynchronous("remote_write") },
             { "HAPG2009", Synchronous("remote_write"), Synchronous("local") },
@@ -252,6 +255,8 @@ public class BorderTests
             )
                 .Diagnostics.Select(static d => d.Location.Start.Line + 1)
         );
+
+    private static string Silence(string time) => $$""" "patroni": { "leaderSilenceTimeout": "{{time}}" } """;
 
     private static string Asynchronous(string commit) =>
         $$""" "patroni": { "synchronousMode": "off" }, "objectives": { "dataLoss": "some" }, "postgres": { "parameters": { "synchronous_commit": "{{commit}}" } } """;

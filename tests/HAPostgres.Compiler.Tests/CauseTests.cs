@@ -38,13 +38,16 @@ public class CauseTests
             Assert.Single(Samples.Compile($$"""{ "name": "orders", "hosts": ["a", "b"], {{Samples.NoBackup}} }""").Diagnostics).Rule.Id
         );
 
+    private static string WithExpiringLock =>
+        ManifestText.Edit(ManifestCorpus.Plain, new("objectives.recoveryTime", "\"60s\""), new("patroni.leaderSilenceTimeout", "\"0s\""));
+
     [Theory]
     [InlineData("patroni.ttl", "120s")]
     [InlineData("patroni.primaryStartTimeout", "5min")]
     [InlineData("haproxy.checkInterval", "30s")]
     public void A_timeout_that_defeats_the_objective_is_reported_once_at_its_value(string path, string value)
     {
-        string manifest = ManifestText.Set(ManifestText.Set(ManifestCorpus.Plain, "objectives.recoveryTime", "60s"), path, value);
+        string manifest = ManifestText.Set(WithExpiringLock, path, value);
 
         ManifestDiagnostic found = Assert.Single(Samples.Compile(manifest).Diagnostics);
 
@@ -55,11 +58,7 @@ public class CauseTests
     [Fact]
     public void Advice_omits_an_option_that_leaves_another_error_at_the_same_value()
     {
-        string manifest = ManifestText.Edit(
-            ManifestCorpus.Plain,
-            new("objectives.recoveryTime", "\"60s\""),
-            new("patroni.loopWait", "\"20s\"")
-        );
+        string manifest = ManifestText.Set(WithExpiringLock, "patroni.loopWait", "20s");
 
         ManifestDiagnostic found = Assert.Single(Samples.Compile(manifest).Diagnostics);
 

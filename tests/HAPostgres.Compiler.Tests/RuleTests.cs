@@ -47,7 +47,7 @@ public class RuleTests
             + "\"postgres\": { \"parameters\": { \"log_statement_sample_rate\": 1, \"commit_delay\": 10, \"io_workers\": 3 }, \"version\": 18 }"
     )]
     [InlineData("\"postgres\": { \"parameters\": { \"log_min_duration_sample\": \"1s\", \"log_min_duration_statement\": \"5s\" } }")]
-    [InlineData("\"objectives\": { \"recoveryTime\": \"50s\" }")]
+    [InlineData("\"objectives\": { \"recoveryTime\": \"30s\" }")]
     [InlineData("\"patroni\": { \"stopGracePeriod\": \"45s\" }")]
     [InlineData("\"etcd\": { \"members\": [\"a\", \"b\", { \"host\": \"c\", \"name\": \"etcd3\" }] }")]
     public void What_is_right_is_left_in_peace(string section) => Assert.Empty(Compile(section).Diagnostics);
@@ -125,7 +125,7 @@ public class RuleTests
     [InlineData("HAPG9002", "\"postgres\": { \"parameters\": { \"synchronous_commit\": 0 } }")]
     [InlineData("HAPG9002", "\"patroni\": { \"allowCommitCancellation\": true }")]
     [InlineData("HAPG9002", "\"postgres\": { \"parameters\": { \"synchronous_commit\": false } }")]
-    [InlineData("HAPG9001", "\"objectives\": { \"recoveryTime\": \"48s\" }")]
+    [InlineData("HAPG9001", "\"objectives\": { \"recoveryTime\": \"29s\" }")]
     [InlineData("HAPG7004", "\"patroni\": { \"stopGracePeriod\": \"44s\" }")]
     public void What_is_wrong_is_reported_once(string id, string section) =>
         Assert.Equal(id, Assert.Single(Compile(section).Diagnostics).Rule.Id);

@@ -3,6 +3,7 @@ using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows.Drill;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -66,6 +67,20 @@ public class DrillCommandTests
             );
             Assert.Equal(before, cluster.Picture());
         });
+
+    [Theory]
+    [InlineData("container", 29, true)]
+    [InlineData("container", 30, false)]
+    [InlineData("postgres", 9, false)]
+    public void The_next_run_waits_only_if_an_expiring_lock_would_miss_the_objective(string fault, int objective, bool waits)
+    {
+        ClusterTopology topology = Example.Topology with
+        {
+            Objectives = Example.Topology.Objectives with { RecoveryTime = Duration.FromSeconds(objective) },
+        };
+
+        Assert.Equal(waits, DrillResult.Of(topology, Run(fault, 2), "patroni-a", "patroni-b").NeedsEarlyRelease);
+    }
 
     [Fact]
     public void Status_shows_the_last_runs_of_each_fault_and_a_deployment_leaves_them_alone() =>

@@ -72,7 +72,7 @@ internal static class ConnectionAlerts
         yield return new(
             "ProxySeesNoLeader",
             Critical,
-            topology.Objectives.RecoveryTime ?? RecoveryEstimate.Of(topology).HostLost,
+            RecoveryEstimate.Of(topology).ToleratedDowntime,
             "haproxy_backend_active_servers{$,proxy=\"primary\"} == 0",
             $"HAProxy on {Host} cannot find a leader",
             "Clients that connect through HAProxy or PgBouncer on this host cannot write.",

@@ -25,7 +25,7 @@ internal static class PatroniAlerts
 
     private static IEnumerable<Alert> Leadership(ClusterTopology topology)
     {
-        Duration failover = topology.Objectives.RecoveryTime ?? RecoveryEstimate.Of(topology).HostLost;
+        Duration failover = RecoveryEstimate.Of(topology).ToleratedDowntime;
         return
         [
             new(

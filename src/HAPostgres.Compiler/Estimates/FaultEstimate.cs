@@ -12,6 +12,9 @@ internal sealed record FaultEstimate
     /// <summary>How <see cref="WritesStop"/> adds up, or why there is no limit.</summary>
     public required string Because { get; init; }
 
+    /// <summary>Why the early release does not shorten this fault. Null if it does, or if the lock need not expire.</summary>
+    public string? LeaseReason { get; init; }
+
     /// <summary>What of the acknowledged transactions may be lost.</summary>
     public required string Lost { get; init; }
 

@@ -2,10 +2,11 @@ namespace HAPostgres;
 
 /// <summary>How long writes may stop and what may be lost, in the worst case and fault by fault, worked out from the settings.</summary>
 /// <remarks>
-/// A lost host is Pigsty's formula: ttl + loop_wait + promotion + (rise - 1) x inter + inter. When the lost host also held etcd's leader,
-/// the new one starts every lease again (etcd's <c>Lease.refresh</c>): up to another ttl (measured on three hosts: 36 s where it held it,
-/// 25 s where it did not, with ttl 20). A lost process is Patroni's manual: loop_wait + primary_start_timeout + loop_wait, and loop_wait
-/// alone where that timeout is 0. Through the pool, PgBouncer's pause after a failed login comes on top.
+/// The time for a lost host follows Pigsty's formula: ttl + loop_wait + promotion + rise x inter. If the host also ran the etcd leader,
+/// the next etcd leader renews every lease (<c>Lease.refresh</c>), which adds up to another ttl. With the <see cref="EarlyRelease"/>,
+/// leaderSilenceTimeout replaces the first ttl, and an etcd election and one retry replace the second. The time for a lost process follows
+/// Patroni's manual: loop_wait + primary_start_timeout + loop_wait, or only loop_wait if that timeout is 0. PgBouncer's pause after a
+/// failed login is added to each time.
 /// </remarks>
 internal sealed record RecoveryEstimate
 {
@@ -25,6 +26,9 @@ internal sealed record RecoveryEstimate
     private readonly bool _etcdSurvives;
     private readonly bool _leadersMayShareHost;
 
+    /// <summary>Null if the leader lock must expire.</summary>
+    private readonly Duration? _silence;
+
     /// <summary>Whether anybody reads how the times add up.</summary>
     private readonly bool _inWords;
 
@@ -34,20 +38,31 @@ internal sealed record RecoveryEstimate
         _inWords = inWords;
         _etcdSurvives = topology.EtcdSurvivesAnyHost();
         _leadersMayShareHost = topology.EtcdLeaderMayShareHost();
-        HostLost = NewLease(_leadersMayShareHost ? 2 : 1).Total;
+        LeaseReason = EarlyRelease.Obstacle(topology) ?? (topology.StandbyOf is null ? null : "the cluster is a standby");
+        _silence = LeaseReason is null ? topology.Patroni.LeaderSilenceTimeout : null;
+        HostLost = WithNewLeader(Expiry(_leadersMayShareHost ? 2 : 1)).Total;
     }
 
     /// <summary>Computed on demand: most rules need only a number.</summary>
     public EquatableArray<FaultEstimate> Faults => EachFault().ToEquatableArray();
 
-    /// <summary>The longest that clients of the pool wait for a new leader after the loss of a host, where one can come.</summary>
+    /// <summary>Why the lock of a lost leader must expire, as a clause that follows "because". Null with the early release.</summary>
+    public string? LeaseReason { get; }
+
+    /// <summary>The longest time that clients of the pool wait for a new leader after the loss of a host.</summary>
+    /// <remarks>It assumes that the leader lock expires, because an early release prevents another one for twice the ttl.</remarks>
     public Duration HostLost { get; }
 
-    /// <summary>The same where the leader's PostgreSQL dies; null where no other member may take over.</summary>
+    /// <summary>How long writes can stop before an alert is justified: the objective, but at least <see cref="HostLost"/>.</summary>
+    public Duration ToleratedDowntime =>
+        _topology.Objectives.RecoveryTime is Duration promised && promised > HostLost ? promised : HostLost;
+
+    /// <summary>The longest wait after a crash of the leader's PostgreSQL. Null if no other member can be promoted.</summary>
     public Duration? PostgresLost => Patroni.CanFailOver ? PostgresDies().WritesStop : null;
 
-    /// <summary>The same where the leader's container is killed; null where no other member may take over.</summary>
-    public Duration? ContainerLost => Patroni.CanFailOver ? ContainerIsKilled().WritesStop : null;
+    /// <summary>The longest wait after the leader's container is killed. Null if no other member can be promoted.</summary>
+    /// <inheritdoc cref="HostLost" path="/remarks"/>
+    public Duration? ContainerLost => Patroni.CanFailOver ? WithNewLeader(ExpiryOrRestart()).Total : null;
 
     public static RecoveryEstimate Of(ClusterTopology topology) => new(topology);
 
@@ -85,6 +100,7 @@ internal sealed record RecoveryEstimate
             yield return PostgresHangs();
             yield return DiskHangs();
             yield return ContainerIsKilled();
+            yield return ContainerIsFrozen();
             if (Patroni.SynchronousMode != SynchronousMode.Off)
                 yield return SynchronousReplicaIsLost();
         }
@@ -104,7 +120,7 @@ internal sealed record RecoveryEstimate
                 "etcd.members"
             )
         : NeedsBothMembers ? WithoutReplica(LeadersHost)
-        : Limited(LeadersHost, NewLease(1), LostInFailover, ShorterLease, "patroni.ttl");
+        : LeaderIsLost(LeadersHost, Release(new TimeSum()));
 
     private static FaultEstimate WithoutReplica(string fault) =>
         Unlimited(
@@ -116,7 +132,12 @@ internal sealed record RecoveryEstimate
         );
 
     private FaultEstimate HostIsLostWithEtcdsLeader() =>
-        Limited($"{LeadersHost} while it also runs the etcd leader", NewLease(2), LostInFailover, ShorterLease, "patroni.ttl");
+        LeaderIsLost(
+            $"{LeadersHost} while it also runs the etcd leader",
+            _silence is null
+                ? Expiry(2)
+                : Release(new TimeSum()).Then("etcd election", _topology.Etcd.LongestElection).Then("retryTimeout", Patroni.RetryTimeout)
+        );
 
     private FaultEstimate HostIsCutOff()
     {
@@ -136,13 +157,7 @@ internal sealed record RecoveryEstimate
 
     // watch-postmaster ends the container, which cannot give up the lock any more.
     private FaultEstimate DiskHangs() =>
-        Limited(
-            "the leader's disk hangs",
-            WithNewLeader(new TimeSum().Then("hang detection", s_stuckNoticed).Then("ttl", Patroni.Ttl).Then("loopWait", Patroni.LoopWait)),
-            LostInFailover,
-            ShorterLease,
-            "patroni.ttl"
-        ) with
+        LeaderIsLost("the leader's disk hangs", Release(new TimeSum().Then("hang detection", s_stuckNoticed))) with
         {
             Promised = false,
         };
@@ -157,16 +172,27 @@ internal sealed record RecoveryEstimate
 
     private FaultEstimate ContainerIsKilled()
     {
-        // Swarm may start it again while it still holds the lock: it then leads again, once PostgreSQL has recovered.
-        TimeSum sum = new TimeSum().Then("ttl", Patroni.Ttl).Then("loopWait", Patroni.LoopWait);
-        if (Patroni.PrimaryStartTimeout.Milliseconds > 0)
-            sum.Then("primaryStartTimeout", Patroni.PrimaryStartTimeout).Then("loopWait", Patroni.LoopWait);
-        return Limited(
-            "the leader's container is killed",
-            WithNewLeader(sum),
-            LostInFailover,
-            "lower patroni.primaryStartTimeout or patroni.ttl",
-            "patroni.primaryStartTimeout"
+        const string Fault = "the leader's container is killed";
+        return _silence is not null
+            ? LeaderIsLost(Fault, Release(new TimeSum()))
+            : LeaderIsLost(Fault, ExpiryOrRestart()) with
+            {
+                Remedy = "lower patroni.primaryStartTimeout or patroni.ttl",
+                Setting = "patroni.primaryStartTimeout",
+            };
+    }
+
+    // The kernel still accepts connections, so the replicas wait twice as long. The lock may expire before that.
+    private FaultEstimate ContainerIsFrozen()
+    {
+        const string Fault = "the leader's container is frozen";
+        if (NeedsBothMembers)
+            return WithoutReplica(Fault);
+        return LeaderIsLost(
+            Fault,
+            _silence is Duration silence && 2 * silence < Patroni.Ttl
+                ? new TimeSum().Then(2, "leaderSilenceTimeout", silence).Then("loopWait", Patroni.LoopWait)
+                : Expiry(1)
         );
     }
 
@@ -261,7 +287,27 @@ internal sealed record RecoveryEstimate
         };
     }
 
-    private TimeSum NewLease(int times) => WithNewLeader(new TimeSum().Then(times, "ttl", Patroni.Ttl).Then("loopWait", Patroni.LoopWait));
+    /// <summary>A fault after which the leader cannot release its own lock.</summary>
+    /// <param name="noticed">The time until a replica notices that the lock is free.</param>
+    private FaultEstimate LeaderIsLost(string fault, TimeSum noticed) =>
+        _silence is null
+            ? Limited(fault, WithNewLeader(noticed), LostInFailover, "lower patroni.ttl (minimum 20s)", "patroni.ttl") with
+            {
+                LeaseReason = LeaseReason,
+            }
+            : Limited(fault, WithNewLeader(noticed), LostInFailover, "lower patroni.leaderSilenceTimeout", "patroni.leaderSilenceTimeout");
+
+    /// <summary>Adds the wait for the early release if it applies, and otherwise the wait for the lock to expire.</summary>
+    private TimeSum Release(TimeSum sum) =>
+        sum.Then(_silence is null ? "ttl" : "leaderSilenceTimeout", _silence ?? Patroni.Ttl).Then("loopWait", Patroni.LoopWait);
+
+    private TimeSum Expiry(int times) => new TimeSum().Then(times, "ttl", Patroni.Ttl).Then("loopWait", Patroni.LoopWait);
+
+    // Swarm may restart a killed container before its lock expires. The member then leads again after PostgreSQL has recovered.
+    private TimeSum ExpiryOrRestart() =>
+        Patroni.PrimaryStartTimeout.Milliseconds > 0
+            ? Expiry(1).Then("primaryStartTimeout", Patroni.PrimaryStartTimeout).Then("loopWait", Patroni.LoopWait)
+            : Expiry(1);
 
     private TimeSum WithNewLeader(TimeSum sum) =>
         sum.Then("wal_retrieve_retry_interval", _topology.Postgres.Time("wal_retrieve_retry_interval") ?? default)
@@ -275,8 +321,6 @@ internal sealed record RecoveryEstimate
         : Patroni.MaximumLagOnFailover is ByteSize lag
             ? $"the latest transactions: up to {lag} of WAL, plus the writes of the last {Patroni.LoopWait}"
         : "transactions that the synchronous replica has not received, because synchronous_commit does not wait for it";
-
-    private const string ShorterLease = "lower patroni.ttl (minimum 20s)";
 
     private FaultEstimate Limited(string fault, TimeSum sum, string lost, string remedy, string setting) =>
         new()

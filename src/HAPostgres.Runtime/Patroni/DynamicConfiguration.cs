@@ -17,6 +17,9 @@ internal static class DynamicConfiguration
     /// <summary>The cluster that this one follows, while it does.</summary>
     internal const string Standby = "standby_cluster";
 
+    /// <summary>Maps each member to the etcd member on its host.</summary>
+    internal const string LocalEtcd = "hapostgres_etcd";
+
     /// <returns>The names of what was changed; empty where the cluster has it all already.</returns>
     public static async Task<IReadOnlyList<string>> ApplyAsync(CommandContext context, JsonObject wanted, CancellationToken cancel)
     {
@@ -34,8 +37,8 @@ internal static class DynamicConfiguration
     public static Task<JsonObject> ReadAsync(CommandContext context, CancellationToken cancel) => RequestAsync(context, null, cancel);
 
     /// <summary>
-    /// The patch that makes the current configuration the wanted one. Only the parameters and slots are taken as complete: what else an
-    /// operator set stays.
+    /// The patch that changes the current configuration into the wanted one. It removes the parameters, slots and local etcd members that
+    /// are not wanted. Other entries that an operator has added are kept.
     /// </summary>
     public static JsonObject Difference(JsonObject wanted, JsonObject current)
     {
@@ -49,7 +52,7 @@ internal static class DynamicConfiguration
             if (value is JsonObject nested)
             {
                 JsonObject difference = Difference(nested, existing as JsonObject ?? []);
-                if (key is "parameters" or Slots && existing is JsonObject complete)
+                if (key is "parameters" or Slots or LocalEtcd && existing is JsonObject complete)
                 {
                     // Patroni removes what is null.
                     foreach ((string name, _) in complete.Where(p => p.Value is not null && !nested.ContainsKey(p.Key)))

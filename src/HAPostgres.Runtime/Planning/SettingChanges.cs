@@ -63,7 +63,13 @@ internal static class SettingChanges
 
     /// <param name="path">Of the dynamic configuration.</param>
     public static string NameOf(string path) =>
-        path.StartsWith(Parameters, StringComparison.Ordinal) ? path[Parameters.Length..] : $"patroni {path}";
+        path.Split('.', 2) switch
+        {
+            _ when path.StartsWith(Parameters, StringComparison.Ordinal) => path[Parameters.Length..],
+            ["hapostgres_silence"] => "patroni leaderSilenceTimeout (ms)",
+            [DynamicConfiguration.LocalEtcd, var member] => $"local etcd member of {member}",
+            _ => $"patroni {path}",
+        };
 
     /// <summary>Whether PostgreSQL takes it over only when it starts.</summary>
     /// <inheritdoc cref="NameOf"/>

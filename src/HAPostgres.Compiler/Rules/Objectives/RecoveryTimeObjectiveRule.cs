@@ -26,14 +26,19 @@ internal sealed class RecoveryTimeObjectiveRule : Rule
                 ? ""
                 : ". Other cases that exceed the objective: "
                     + $"{string.Join("; ", broken.Skip(1).Select(static f => $"{f.Fault} ({f.WritesStopText})"))}";
+        string lease = worst.LeaseReason is { } reason ? $" The replicas wait for the leader lock to expire, because {reason}." : "";
         ManifestEdit[]? faster = worst.WritesStop is null ? null : ShorterTimeouts.Find(context.Topology, e => e.Keeps(promised));
         context.Report(
             Descriptor,
-            fix => $"{Objective} is {promised}, but if {worst.Fault}, {time}{others}. {Remedy(fix, context, worst, faster)}",
+            fix => $"{Objective} is {promised}, but if {worst.Fault}, {time}{others}.{lease} {Remedy(fix, context, worst, faster)}",
             // If the manifest has raised a timeout, that value is the cause.
-            [.. (faster ?? []).Select(static e => e.Path).Where(context.States), Objective, worst.Setting]
+            [.. (faster ?? []).SelectMany(Sources).Where(context.States), Objective, worst.Setting]
         );
     }
+
+    // The default of leaderSilenceTimeout is derived from ttl.
+    private static string[] Sources(ManifestEdit edit) =>
+        edit.Path == "patroni.leaderSilenceTimeout" ? [edit.Path, "patroni.ttl"] : [edit.Path];
 
     private static string Remedy(Advice fix, RuleContext context, FaultEstimate worst, ManifestEdit[]? faster)
     {

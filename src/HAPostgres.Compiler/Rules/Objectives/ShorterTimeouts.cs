@@ -16,6 +16,13 @@ internal static class ShorterTimeouts
             static (t, ms) => t with { Patroni = t.Patroni with { PrimaryStartTimeout = new(ms) } }
         ),
         new(
+            "patroni.leaderSilenceTimeout",
+            2000,
+            1000,
+            static t => t.Patroni.LeaderSilenceTimeout?.Milliseconds ?? 0,
+            static (t, ms) => t with { Patroni = t.Patroni with { LeaderSilenceTimeout = ms == 0 ? null : new(ms) } }
+        ),
+        new(
             "patroni.ttl",
             20_000,
             1000,
@@ -23,6 +30,13 @@ internal static class ShorterTimeouts
             static (t, ms) => t with { Patroni = t.Patroni with { Ttl = new(ms) } }
         ),
         LoopWait(5000),
+        new(
+            "patroni.retryTimeout",
+            5000,
+            1000,
+            static t => t.Patroni.RetryTimeout.Milliseconds,
+            static (t, ms) => t with { Patroni = t.Patroni with { RetryTimeout = new(ms) } }
+        ),
         new("haproxy.rise", 1, 1, static t => t.HAProxy.Rise, static (t, n) => t with { HAProxy = t.HAProxy with { Rise = (int)n } }),
         CheckInterval(2000),
         new(
@@ -82,7 +96,9 @@ internal static class ShorterTimeouts
         }
         return lowered;
 
-        bool Meets(ClusterTopology candidate) => objective(RecoveryEstimate.Of(candidate));
+        // HAPG2043 rejects a leaderSilenceTimeout that is not shorter than ttl.
+        bool Meets(ClusterTopology candidate) =>
+            (candidate.Patroni.LeaderSilenceTimeout ?? default) < candidate.Patroni.Ttl && objective(RecoveryEstimate.Of(candidate));
     }
 
     /// <summary>The edits that lead from one cluster's timeouts to those of the other.</summary>

@@ -35,7 +35,9 @@ internal sealed class LeaderSilenceRule : Rule
             );
 
         string Remedy(Advice fix, string verb) =>
-            fix.OneOf(fix.Change(verb, Setting, EarlyRelease.DefaultTimeout(patroni.Ttl)))
-            + ". To turn the early release off, use \"0s\"";
+            fix.OneOf(
+                fix.Change(verb, Setting, EarlyRelease.DefaultTimeout(patroni.Ttl)),
+                $"set it to {fix.Set(Setting, default(Duration))} to turn the early release off"
+            );
     }
 }

@@ -11,6 +11,9 @@ internal sealed record DrillResult(DrillRun Run, string From, string To, TimeSpa
 {
     public bool Passed => Run.Passes(Objective);
 
+    /// <summary>Whether this scenario can miss the objective if the leader lock must expire.</summary>
+    public bool NeedsEarlyRelease => Run.Fault == FaultDrill.ContainerFault && WorstCase > Objective;
+
     public static DrillResult Of(ClusterTopology topology, DrillRun run, string from, string to)
     {
         RecoveryEstimate estimate = RecoveryEstimate.Of(topology);

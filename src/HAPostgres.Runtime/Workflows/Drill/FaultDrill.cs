@@ -66,9 +66,13 @@ internal sealed class FaultDrill(CommandContext context)
             try
             {
                 foreach (string fault in faults.SelectMany(f => Enumerable.Repeat(f, runs)))
+                {
+                    if (results.LastOrDefault() is { NeedsEarlyRelease: true })
+                        await WaitForEarlyReleaseAsync(cancel);
                     results.Add(
                         await context.Report.StepAsync(fault, $"Running scenario {fault}", () => FaultAsync(writer, nodes, fault, cancel))
                     );
+                }
             }
             finally
             {
@@ -94,6 +98,15 @@ internal sealed class FaultDrill(CommandContext context)
                 );
         }
         return results;
+    }
+
+    /// <summary>An early release prevents another one for twice the ttl. The objective applies only to a single failure.</summary>
+    private Task WaitForEarlyReleaseAsync(CancellationToken cancel)
+    {
+        Duration pause = 2 * context.Topology.Patroni.Ttl;
+        return context.Report.StepAsync("drill", $"Waiting {pause} until the leader lock can be released early again", () =>
+            Task.Delay(pause.TimeSpan, context.Clock, cancel)
+        );
     }
 
     private async Task<DrillResult> FaultAsync(DrillWriter writer, IReadOnlyList<SwarmNode> poolers, string fault, CancellationToken cancel)
