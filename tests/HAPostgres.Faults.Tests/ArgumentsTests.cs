@@ -4,7 +4,7 @@ namespace HAPostgres.Faults;
 
 public class ArgumentsTests
 {
-    private static readonly string[] s_known = ["switchover", "host-cut-40"];
+    private static readonly string[] s_known = ["switchover", "host-cut"];
 
     [Fact]
     public void Without_arguments_every_fault_is_run_once_with_version_17()
@@ -19,10 +19,10 @@ public class ArgumentsTests
     [Fact]
     public void Faults_and_options_come_in_any_order()
     {
-        Arguments arguments = Arguments.Parse(["--runs", "5", "host-cut-40", "--version", "18", "host-cut-40"], s_known);
+        Arguments arguments = Arguments.Parse(["--runs", "5", "host-cut", "--version", "18", "host-cut"], s_known);
 
         Assert.Null(arguments.Mistake);
-        Assert.Equal(["host-cut-40"], arguments.Faults);
+        Assert.Equal(["host-cut"], arguments.Faults);
         Assert.Equal((5, 18), (arguments.Runs, arguments.Version));
     }
 
@@ -38,10 +38,10 @@ public class ArgumentsTests
     [Fact]
     public void A_comparison_alternates_between_the_stacks()
     {
-        Arguments arguments = Arguments.Parse(["--compare", "--runs", "2", "deploy", "switchover"], FaultCatalogue.Names);
+        Arguments arguments = Arguments.Parse(["--compare", "--runs", "5", "deploy", "switchover"], FaultCatalogue.Names);
 
         Assert.Equal(
-            [(false, 1, "deploy switchover"), (true, 1, "switchover"), (false, 1, "deploy switchover"), (true, 1, "switchover")],
+            [(false, 1, "deploy switchover"), (true, 2, "switchover"), (false, 2, "deploy switchover"), (true, 2, "switchover"), (false, 2, "deploy switchover"), (true, 1, "switchover")],
             arguments.Deployments().Select(static a => (a.HandWritten, a.Runs, string.Join(' ', a.Faults)))
         );
         Assert.Equal(Results.ReliabilitySummary.MainFaults, Arguments.Parse(["--compare"], FaultCatalogue.Names).Faults);
@@ -50,7 +50,7 @@ public class ArgumentsTests
     [Fact]
     public void A_comparison_can_include_an_earlier_release() =>
         Assert.Equal(
-            ["HAPostgres", "Earlier release", "Baseline", "HAPostgres", "Earlier release", "Baseline"],
+            ["HAPostgres", "Earlier release", "Baseline", "Earlier release", "HAPostgres"],
             Arguments.Parse(["--compare", "--release", "ff90a361", "--runs", "2"], s_known).Deployments().Select(static a => a.Stack)
         );
 
@@ -110,8 +110,8 @@ public class ArgumentsTests
         "5"
     )]
     [InlineData("--minutes requires --random SEED", "--minutes", "5")]
-    [InlineData("--etcd-host-port requires --random SEED", "host-cut-40", "--etcd-host-port")]
-    [InlineData("--random cannot be combined", "--random", "1", "host-cut-40")]
+    [InlineData("--etcd-host-port requires --random SEED", "host-cut", "--etcd-host-port")]
+    [InlineData("--random cannot be combined", "--random", "1", "host-cut")]
     [InlineData("--random cannot be combined", "--random", "1", "--hand-written")]
     [InlineData("unknown option '--run'", "--run", "5")]
     [InlineData("unknown fault 'host-cut'", "host-cut")]

@@ -19,9 +19,20 @@ public class FaultCatalogueTests
         using ArtifactsVariant variant = ExampleSwarm.Variant(("\"version\": 17", $"\"version\": {version}"));
         RecoveryEstimate estimate = RecoveryEstimate.Of(variant.Topology);
 
-        foreach (Fault fault in FaultCatalogue.All.Where(static f => f.Estimate is not null))
+        foreach (Fault fault in FaultCatalogue.All.Where(static f => f.Estimate is not null || f.LeaseEstimate is not null))
             Assert.NotNull(WorstCase.Of(fault, estimate));
     }
+
+    [Theory]
+    [InlineData("host-power", "leader", "second")]
+    [InlineData("replica-host-cut", "second", "leader")]
+    [InlineData("pgbouncer-kill", "leader", "leader second third")]
+    [InlineData("host-power", "leader second third", "leader second third")]
+    public void The_ports_of_a_surviving_host_are_measured(string fault, string hit, string measured) =>
+        Assert.Equal(
+            measured.Split(' '),
+            FaultCatalogue.All.Single(f => f.Name == fault).MeasuredHosts(["leader", "second", "third"], hit.Split(' '))
+        );
 
     [Fact]
     public void Without_an_estimate_there_is_no_worst_case()

@@ -19,7 +19,7 @@ public class PageTests
 
         const string Gap = "**21.0** (19.9, 22.0)";
         Assert.Equal(
-            $"| `host-cut-40` | 2 | {Gap} | {Gap} | {Gap} | {Gap} | {Gap} | 3, 3 | **12.5** (12.5, 12.5) | 0, 0, 0, - | 30.0 |",
+            $"| `host-cut` | 2 | {Gap} | {Gap} | {Gap} | {Gap} | {Gap} | {Gap} | 3, 3 | **12.5** (12.5, 12.5) | 0, 0, 0, - | 30.0 |",
             row
         );
     }
@@ -33,7 +33,7 @@ public class PageTests
 
         Assert.Contains("| Computed worst case | Baseline, 6432 | Baseline, 5000 |\n", page, StringComparison.Ordinal);
         Assert.Contains(
-            "| `host-cut-40` | 3 | 20.0 | 20.0 | 20.0 | 20.0 | 20.0 | 12.5 | 30.0 | **42.0** (40.0, 44.0), 3 rows lost | 42.0 |\n",
+            "| `host-cut` | 3 | 20.0 | 20.0 | 20.0 | 20.0 | 20.0 | 20.0 | 12.5 | 30.0 | **42.0** (40.0, 44.0), 3 rows lost | 42.0 |\n",
             page,
             StringComparison.Ordinal
         );
@@ -57,7 +57,7 @@ public class PageTests
         string page = ReliabilityPage.Of([Sample.Result(run, run, Sample.Run())]);
 
         Assert.Contains(
-            "| `host-cut-40` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 duplicated |\n",
+            "| `host-cut` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 duplicated |\n",
             page,
             StringComparison.Ordinal
         );
@@ -70,7 +70,7 @@ public class PageTests
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(19)), Sample.Result(Sample.Run(31)) with { TransactionPooling = true }]);
 
         Assert.Matches(@"(?s)PostgreSQL 17\n.*\| 19\.0 \|.*PostgreSQL 17, transaction pooling\n.*\| 31\.0 \|", page);
-        Assert.Contains("- host-cut-40, transaction pooling, run 1: no write for 31.0 s", page, StringComparison.Ordinal);
+        Assert.Contains("- host-cut, transaction pooling, run 1: no write for 31.0 s", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public class PageTests
         Assert.Contains("| 1, and 1 inconclusive | 20.0 |", MatrixTable.Of([result]), StringComparison.Ordinal);
         Assert.Contains("| 1 of 2 | 20.0 |", ReliabilityPage.Of([result]), StringComparison.Ordinal);
         Assert.Contains(
-            "- host-cut-40, run 2: inconclusive: the check: no answer\n",
+            "- host-cut, run 2: inconclusive: the check: no answer\n",
             ReliabilityPage.Of([result]),
             StringComparison.Ordinal
         );
@@ -104,11 +104,11 @@ public class PageTests
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(gap: 31), Sample.Run() with { Lost = 2 })]);
 
         Assert.Contains(
-            "- host-cut-40, run 1: no write for 31.0 s, but the computed worst case is 30.0 s (load average before the run: 1.5)\n",
+            "- host-cut, run 1: no write for 31.0 s, but the computed worst case is 30.0 s (load average before the run: 1.5)\n",
             page,
             StringComparison.Ordinal
         );
-        Assert.Contains("- host-cut-40, run 2: 2 acknowledged rows were lost\n", page, StringComparison.Ordinal);
+        Assert.Contains("- host-cut, run 2: 2 acknowledged rows were lost\n", page, StringComparison.Ordinal);
     }
 
     [Fact]

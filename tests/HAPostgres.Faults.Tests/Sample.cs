@@ -19,5 +19,5 @@ internal static class Sample
         };
 
     public static FaultResult Result(params RunResult[] runs) =>
-        new("host-cut-40", 17, 30, Port.Pool, new Conditions("abc", 2, 24, "6.12"), runs);
+        new("host-cut", 17, 30, Port.Pool, new Conditions("abc", 2, 24, "6.12"), runs);
 }

@@ -25,8 +25,8 @@ public class SeriesTests
     [Fact]
     public void Twenty_faults_leave_only_a_lagging_replica_twice() => Assert.All(Enumerable.Range(0, 50), static seed =>
         {
-            SeriesStep[] steps = [.. SeriesPlan.Of(seed).Take(16)];
-            var overlaps = steps.Select(static s => s.Faults).Where(static f => f.Count > 1).ToArray();
+            SeriesStep[] steps = [.. SeriesPlan.Of(seed).Take(14)];
+            var overlaps = steps.Select(static s => s.Faults).Where(static f => f.Count == 3).ToArray();
 
             Assert.Equal((20, 2), (steps.Sum(static s => s.Faults.Count), overlaps.Length));
             Assert.All(overlaps, static faults =>
@@ -37,6 +37,16 @@ public class SeriesTests
                 Assert.True(faults[2].Hold >= TimeSpan.FromSeconds(30));
                 Assert.All(faults, static f => Assert.NotNull(f.Fault.Heal));
             });
+        });
+
+    [Fact]
+    public void Each_round_cuts_the_leader_off_briefly_while_a_replica_is_slow() =>
+        Assert.All(s_many[..490].Chunk(7), static round =>
+        {
+            var faults = Assert.Single(round, static s => s.Faults.Count == 2).Faults;
+
+            Assert.Equal((SeriesFault.Slowed, SeriesFault.ShortCut, 0), (faults[0].Fault, faults[1].Fault, faults[1].Host));
+            Assert.InRange(faults[1].Hold.TotalSeconds, 1, 6);
         });
 
     [Fact]

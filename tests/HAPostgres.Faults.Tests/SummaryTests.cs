@@ -33,8 +33,28 @@ public class SummaryTests
             },
         ]);
 
-        Assert.Contains("| **20.0** (19.0, 22.0, 20.0) | 40.0 |\n", page, StringComparison.Ordinal);
+        Assert.Contains("| 3, 1 | **20.0** (19.0 to 22.0) | 40.0 | 0.50 |\n", page, StringComparison.Ordinal);
+        Assert.Contains("ran 1 to 3 times", page, StringComparison.Ordinal);
         Assert.DoesNotContain("29.0", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Each_client_is_compared_with_the_pool_of_the_baseline()
+    {
+        string page = ReliabilitySummary.Of([Sample.Result(Run(4, 5, 8)), Sample.Result(Run(20, 30, 40)) with { HandWritten = true }]);
+
+        Assert.Contains("| 20.0 | 4.0 | 0.20 | 5.0 | 0.25 | 8.0 | 0.40 |\n", page, StringComparison.Ordinal);
+
+        static RunResult Run(double pool, double primary, double client) =>
+            Sample.Run() with { Gaps = new Dictionary<Port, double> { [Port.Pool] = pool, [Port.Primary] = primary, [Port.Client] = client } };
+    }
+
+    [Fact]
+    public void False_alarms_are_counted()
+    {
+        FaultResult result = Sample.Result(Sample.Run(1), Sample.Run(3) with { Successor = "node1" }) with { Fault = "bulk-load", KeepsLeader = true };
+
+        Assert.Contains("on the leader | 2 | 1 | **2.0** (1.0 to 3.0) |\n", ReliabilitySummary.Of([result]), StringComparison.Ordinal);
     }
 
     [Fact]

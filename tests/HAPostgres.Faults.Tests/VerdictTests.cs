@@ -91,6 +91,20 @@ public class VerdictTests
     [Fact]
     public void A_fault_that_was_never_run_has_not_passed() => Assert.Single(Verdict.Of(Sample.Result()));
 
+    [Theory]
+    [InlineData("node1", false, 0)]
+    [InlineData("node1", true, 1)]
+    [InlineData("node2", false, 1)]
+    public void A_false_alarm_fails_the_run(string successor, bool timelineChanged, int problems)
+    {
+        RunResult run = Sample.Run() with { Successor = successor, TimelineChanged = timelineChanged };
+
+        Assert.Equal(problems, Verdict.Of(Sample.Result(run) with { KeepsLeader = true }).Count());
+    }
+
+    [Fact]
+    public void A_violation_that_the_fault_found_fails_the_run() => Says("released early", Sample.Run() with { Violations = ["released early"] });
+
     private static void Says(string problem, RunResult run)
     {
         // The first run is fine: the second one is named.

@@ -52,6 +52,9 @@ internal sealed record Fault
     /// <summary>The fault of <see cref="RecoveryEstimate"/> whose computed time is its upper limit; null where none is computed.</summary>
     public string? Estimate { get; init; }
 
+    /// <summary>The upper limit of a fault in which the lock can have to expire. It replaces <see cref="Estimate"/>.</summary>
+    public Func<RecoveryEstimate, Duration?>? LeaseEstimate { get; init; }
+
     /// <summary>The clients that the computed time is held against.</summary>
     public Port Compared { get; init; } = Port.Pool;
 

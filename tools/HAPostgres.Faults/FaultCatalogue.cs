@@ -15,6 +15,7 @@ internal static class FaultCatalogue
         .. EtcdFaults.All,
         .. ClockFaults.All,
         .. CombinedFaults.All,
+        SecondRelease.Fault,
         .. RotationFaults.All,
         .. BurdenFaults.All,
         .. RepositoryFaults.All,

@@ -11,6 +11,26 @@ internal static class BurdenFaults
     [
         new()
         {
+            Name = "cpu-saturated",
+            What = $"{Saturation.Sessions} busy sessions on the leader and busy processes on every host saturate the CPUs for 10 minutes",
+            Explanation = "All processes slow down, but the leader still responds within `leaderSilenceTimeout`.",
+            Inject = Saturation.BeginAsync,
+            Heal = Saturation.EndAsync,
+            Hold = TimeSpan.FromMinutes(10),
+            Lasts = true,
+            KeepsLeader = true,
+        },
+        new()
+        {
+            Name = "bulk-load",
+            What = "one statement writes 600 MB on the leader",
+            Explanation = "Other commits wait until a replica has received the WAL that precedes them.",
+            Inject = static scene => scene.Load(scene.Leader),
+            Lasts = true,
+            KeepsLeader = true,
+        },
+        new()
+        {
             Name = "disk-full",
             What = "the leader's data disk is full for 40 s during a bulk load",
             Explanation =

@@ -15,7 +15,7 @@ internal static class CombinedFaults
             What = "the leader's container is killed, and the new leader's container 15 s later",
             Explanation =
                 "The second fault occurs before redundancy is restored. Only a replica with every acknowledged commit can be "
-                + "promoted, so the cluster may have to wait for the first member.",
+                + "promoted, so the cluster may have to wait for the first member. The second lock is not released early.",
             Inject = static async scene =>
             {
                 await scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.Patroni(scene.Leader));
@@ -57,7 +57,7 @@ internal static class CombinedFaults
                     scene.Leader,
                     $"""
                     for _ in 1 2 3; do
-                      sleep 0.5
+                      sleep 0.25
                       psql -XAtq -c "SELECT pg_cancel_backend(pid) FROM pg_stat_activity
                         WHERE wait_event = 'SyncRep' AND application_name = '{Applications.Name}'"
                     done
@@ -74,7 +74,7 @@ internal static class CombinedFaults
             },
             Hold = s_between,
             Lasts = true,
-            Estimate = "a network partition isolates the leader's host",
+            LeaseEstimate = static estimate => estimate.HostLost,
         },
         new()
         {

@@ -64,6 +64,19 @@ internal static class ContainerFaults
         },
         new()
         {
+            Name = "replica-pause",
+            What = "a synchronous replica's container is frozen for 30 s",
+            Explanation = "Commits behave as in `replica-host-cut`.",
+            Inject = static scene => scene.DockerOn(scene.Synchronous, "pause", scene.Patroni(scene.Synchronous)),
+            Heal = static scene => scene.Thaw(scene.Synchronous, scene.Patroni(scene.Synchronous)),
+            Hold = Fault.BeyondLease,
+            Lasts = true,
+            KeepsLeader = true,
+            Suffers = static scene => [scene.Synchronous],
+            Estimate = ReplicaLost,
+        },
+        new()
+        {
             Name = "haproxy-kill",
             What = "HAProxy is killed on the client's host",
             Explanation =

@@ -3,8 +3,6 @@ namespace HAPostgres.Faults.Kinds;
 /// <summary>What happens to a whole host.</summary>
 internal static class HostFaults
 {
-    public const string LeadersHost = "the leader's host fails";
-
     private const string CutOff = "a network partition isolates the leader's host";
 
     private const string Partition =
@@ -107,6 +105,7 @@ internal static class HostFaults
                     await scene.Lab.KillEngine(host);
             },
             Heal = static scene => scene.Lab.StartEngine([.. scene.Hosts]),
+            HitsClientHost = true,
             HasTimeline = true,
             Hold = TimeSpan.FromSeconds(10),
             Lasts = true,

@@ -5,7 +5,20 @@ internal static class NetworkFaults
 {
     private static readonly TimeSpan s_hold = TimeSpan.FromSeconds(40);
 
-    private static readonly string[] s_fifth = ["-m", "statistic", "--mode", "random", "--probability", "0.2", "-j", "DROP"];
+    /// <summary>The pause does not divide <c>loopWait</c>, so the stalls hit different parts of Patroni's loop.</summary>
+    private const string Stalls = """
+        set -e
+        rules() {
+          iptables --wait -t raw "$1" PREROUTING -i eth0 -j DROP
+          iptables --wait -t raw "$1" OUTPUT -o eth0 -j DROP
+        }
+        for _ in {1..12}; do
+          rules -I
+          sleep 1
+          rules -D
+          sleep 3.3
+        done
+        """;
 
     public static IEnumerable<Fault> All { get; } =
     [
@@ -26,8 +39,8 @@ internal static class NetworkFaults
             Name = "leader-replicas-cut",
             What = "the leader is partitioned from both replicas, but not from etcd, for 40 s",
             Explanation =
-                "The leader keeps the lock. Commits wait until a replica streams again, so the downtime includes the partition. With "
-                + "`dataLoss` set to `some`, the leader accepts unreplicated writes after `wal_sender_timeout` and Patroni's next loop.",
+                "The leader vetoes the early release. If all replicas have voted and can confirm commits without it, the leader "
+                + "stops PostgreSQL and withdraws its veto. A replica is then promoted.",
             Inject = static scene => scene.Separate(scene.Leader, scene.PatroniContainers(scene.Synchronous, scene.Other)),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
@@ -42,13 +55,14 @@ internal static class NetworkFaults
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
             Lasts = true,
+            KeepsLeader = true,
             Estimate = "a synchronous replica's host fails",
         },
         new()
         {
             Name = "one-way-in",
             What = "the leader's host can send but not receive packets for 40 s",
-            Explanation = "The effect is the same as a full partition: the leader cannot renew its lock.",
+            Explanation = "The effect is the same as a full partition: the replicas get no response and release the lock.",
             Inject = static scene => scene.Filter(scene.Leader, "raw", "PREROUTING", "-i", "eth0", "-j", "DROP"),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
@@ -59,7 +73,7 @@ internal static class NetworkFaults
         {
             Name = "one-way-out",
             What = "the leader's host can receive but not send packets for 40 s",
-            Explanation = "The effect is the same as a full partition: the leader cannot renew its lock.",
+            Explanation = "The effect is the same as a full partition: the replicas get no response and release the lock.",
             Inject = static scene => scene.Filter(scene.Leader, "raw", "OUTPUT", "-o", "eth0", "-j", "DROP"),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
@@ -68,17 +82,34 @@ internal static class NetworkFaults
         },
         new()
         {
-            Name = "packet-loss",
-            What = "the leader's host loses 20% of its packets in both directions for 60 s",
-            Explanation = "TCP retransmissions slow all traffic down. A late lock renewal can cause a failover.",
-            Inject = static async scene =>
+            Name = "network-stalls",
+            What = "the network of the leader's host stalls 12 times for 1 s",
+            Explanation = "Each stall is shorter than `leaderSilenceTimeout`. Commits wait until TCP retransmits.",
+            Inject = static scene => scene.OnHost(scene.Leader, Stalls),
+            Lasts = true,
+            KeepsLeader = true,
+        },
+        PacketLoss(10, "TCP retransmissions slow all traffic down. The leader still answers most of the replicas' pings.") with
+        {
+            KeepsLeader = true,
+        },
+        PacketLoss(20, "TCP retransmissions slow all traffic down. A late lock renewal can cause a failover."),
+    ];
+
+    private static Fault PacketLoss(int percent, string explanation) =>
+        new()
+        {
+            Name = $"packet-loss-{percent}",
+            What = $"the leader's host loses {percent}% of its packets in both directions for 60 s",
+            Explanation = explanation,
+            Inject = async scene =>
             {
-                await scene.Filter(scene.Leader, ["raw", "PREROUTING", "-i", "eth0", .. s_fifth]);
-                await scene.Filter(scene.Leader, ["raw", "OUTPUT", "-o", "eth0", .. s_fifth]);
+                string[] drop = ["-m", "statistic", "--mode", "random", "--probability", $"0.{percent:00}", "-j", "DROP"];
+                await scene.Filter(scene.Leader, ["raw", "PREROUTING", "-i", "eth0", .. drop]);
+                await scene.Filter(scene.Leader, ["raw", "OUTPUT", "-o", "eth0", .. drop]);
             },
             Heal = static scene => scene.RemoveRules(),
             Hold = TimeSpan.FromSeconds(60),
             Lasts = true,
-        },
-    ];
+        };
 }

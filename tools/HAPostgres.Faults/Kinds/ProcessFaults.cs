@@ -49,13 +49,13 @@ internal static class ProcessFaults
             Name = "patroni-stop",
             What = "the leader's Patroni hangs for 50 s (SIGSTOP)",
             Explanation =
-                "PostgreSQL keeps running, but the proxies stop routing to it because Patroni does not respond. A replica is "
-                + "promoted when the lock expires. The former leader then has no replica to confirm its commits.",
+                "PostgreSQL keeps running, but the proxies stop routing to it because Patroni does not respond. The replicas still "
+                + "reach the member, so one is promoted only when the lock expires. No replica then confirms the former leader's commits.",
             Inject = static scene => scene.InPatroni(scene.Leader, $"kill -STOP {Patroni}"),
             Heal = static scene => scene.InPatroniIfRunning(scene.Leader, $"kill -CONT {Patroni}"),
             Hold = TimeSpan.FromSeconds(50),
             Lasts = true,
-            Estimate = HostFaults.LeadersHost,
+            LeaseEstimate = static estimate => estimate.ContainerLost,
         },
     ];
 }

@@ -40,7 +40,7 @@ internal static class ReliabilityPage
         Template("timelines.md")
             .Replace(
                 "{{downtime}}",
-                ReliabilitySummary.Downtime(results.Where(static r => r.Runs.Any(static run => run.Timeline is not null))),
+                DowntimeTables.Comparison(results.Where(static r => r.Runs.Any(static run => run.Timeline is not null))),
                 StringComparison.Ordinal
             )
             .Replace("{{tables}}", TimelineTables.Of(results), StringComparison.Ordinal);
@@ -125,7 +125,7 @@ internal static class ReliabilityPage
         ];
     }
 
-    public static string PoolDowntime(FaultResult result)
+    private static string PoolDowntime(FaultResult result)
     {
         RunResult[] judged = Judged(result);
         int lost = judged.Sum(static r => r.Lost);

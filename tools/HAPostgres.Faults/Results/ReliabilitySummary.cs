@@ -28,32 +28,31 @@ internal static class ReliabilitySummary
         FaultResult[] product = [.. results.Where(static r => r.IsProduct)];
         return ReliabilityPage
             .Template("reliability.md")
-            .Replace("{{downtime}}", Downtime(results.Where(static r => r.Release is null)), StringComparison.Ordinal)
+            .Replace("{{downtime}}", DowntimeTables.Comparison(results.Where(static r => r.Release is null)), StringComparison.Ordinal)
+            .Replace("{{repetitions}}", Repetitions(results), StringComparison.Ordinal)
+            .Replace("{{clients}}", DowntimeTables.Clients(results), StringComparison.Ordinal)
+            .Replace("{{falseAlarms}}", DowntimeTables.FalseAlarms(results), StringComparison.Ordinal)
             .Replace("{{totals}}", Totals(product), StringComparison.Ordinal)
             .Replace("{{applications}}", Applications(product.Where(static r => r.Series is null)), StringComparison.Ordinal);
     }
 
-    /// <summary>Returns a table with one column for each stack.</summary>
-    public static string Downtime(IEnumerable<FaultResult> results)
+    private static string Repetitions(IEnumerable<FaultResult> results)
     {
-        FaultResult[] defaults = [.. results.Where(static r => r.HasDefaults)];
-        string[] stacks = [.. defaults.OrderBy(static r => (r.HandWritten, r.Release)).Select(static r => r.Stack).Distinct()];
-        return MatrixTable.Table(
-            ["Fault", .. stacks.Select(static stack => $"{stack} (s)")],
-            defaults.Where(static r => r.IsProduct && MainFaults.Contains(r.Fault)).Select(Cells)
-        );
-
-        string[] Cells(FaultResult result)
+        int[] counts =
+        [
+            .. results
+                .Where(static r => r is { HasDefaults: true, Release: null } && MainFaults.Contains(r.Fault))
+                .Select(static r => ReliabilityPage.Judged(r).Length)
+                .Distinct()
+                .Order(),
+        ];
+        return counts switch
         {
-            string description = FaultCatalogue.All.Single(f => f.Name == result.Fault).What;
-            return
-            [
-                char.ToUpperInvariant(description[0]) + description[1..],
-                .. stacks
-                    .Select(stack => defaults.SingleOrDefault(r => r.Stack == stack && r.Fault == result.Fault))
-                    .Select(static r => r is null ? "" : ReliabilityPage.PoolDowntime(r)),
-            ];
-        }
+            [] => "No comparison is stored.",
+            [1] => "Each fault of the comparison ran once, so the figures do not show the variation between runs.",
+            [int count] => $"Each fault of the comparison ran {count} times on each cluster.",
+            [int least, .., int most] => $"Each fault of the comparison ran {least} to {most} times on each cluster, as its row states.",
+        };
     }
 
     private static string Totals(FaultResult[] results)

@@ -7,7 +7,7 @@ internal static class WorstCase
     public static TimeSpan? Of(Fault fault, RecoveryEstimate estimate)
     {
         if (fault.Estimate is not { } name)
-            return null;
+            return fault.LeaseEstimate?.Invoke(estimate)?.TimeSpan;
         FaultEstimate[] found = [.. estimate.Faults.Where(f => f.Fault == name)];
         return found is [var one]
             ? one.WritesStop is { Milliseconds: 0 }

@@ -19,27 +19,28 @@ internal static class Burden
     /// </summary>
     private const int SlowDisk = 10;
 
+    private static readonly string[] s_load =
+    [
+        "psql",
+        "-U",
+        "postgres",
+        "-qc",
+        "DROP TABLE IF EXISTS bulk",
+        "-c",
+        "CREATE TABLE bulk AS SELECT repeat(md5(i::text), 10) FROM generate_series(1, 1500000) i",
+    ];
+
     /// <summary>Lets a host send no faster than a slow link takes. It ends with the host, or with <see cref="FreeLink"/>.</summary>
     public static Task LimitLink(this Scene scene, string host) =>
         scene.OnHost(host, $"tc qdisc replace dev eth0 root tbf rate {SlowLink} burst 256kb latency 400ms");
 
     public static Task FreeLink(this Scene scene, string host) => scene.OnHost(host, "tc qdisc del dev eth0 root 2>/dev/null || true");
 
-    /// <summary>Begins to write some 600 MB on a member, and does not wait for it.</summary>
-    public static Task BeginLoad(this Scene scene, string host) =>
-        scene.DockerOn(
-            host,
-            "exec",
-            "--detach",
-            scene.Patroni(host),
-            "psql",
-            "-U",
-            "postgres",
-            "-qc",
-            "DROP TABLE IF EXISTS bulk",
-            "-c",
-            "CREATE TABLE bulk AS SELECT repeat(md5(i::text), 10) FROM generate_series(1, 1500000) i"
-        );
+    /// <summary>Writes about 600 MB on a member.</summary>
+    public static Task Load(this Scene scene, string host) => scene.DockerOn(host, ["exec", scene.Patroni(host), .. s_load]);
+
+    /// <summary>Starts <see cref="Load"/>, and does not wait for it.</summary>
+    public static Task BeginLoad(this Scene scene, string host) => scene.DockerOn(host, ["exec", "--detach", scene.Patroni(host), .. s_load]);
 
     /// <summary>Removes what an earlier run wrote, and its files: the room would only come back in the middle of the next one.</summary>
     public static Task RemoveLoad(this Scene scene, string host) =>

@@ -22,6 +22,7 @@ internal sealed class RunClients : IAsyncDisposable
     private readonly List<ListClient> _transactions = [];
     private ListClient? _replicaTransactions;
     private StatementClient? _reader;
+    private int _firstTimeline;
     private IReadOnlyList<Application> _applications = [];
 
     private RunClients() { }
@@ -30,13 +31,11 @@ internal sealed class RunClients : IAsyncDisposable
 
     private IEnumerable<MeasuringWriter> AllWriters => [.. _writers.Select(static w => w.Writer), .. _inside];
 
-    /// <summary>Whether a write was acknowledged on another timeline than the first write.</summary>
-    public bool TimelineChanged => Writes().Any(a => a.Timeline > FirstTimeline);
+    /// <summary>Whether a write was acknowledged on a timeline that began after the clients started.</summary>
+    public bool TimelineChanged => Writes().Any(a => a.Timeline > _firstTimeline);
 
     /// <inheritdoc cref="FaultTiming.HaveResumed"/>
-    public bool HaveResumed => FaultTiming.HaveResumed([.. Ledgers().Select(static l => l.Ledger.Acknowledged)], FirstTimeline);
-
-    private int FirstTimeline => _writers.First().Writer.Ledger.Acknowledged[0].Timeline;
+    public bool HaveResumed => FaultTiming.HaveResumed([.. Ledgers().Select(static l => l.Ledger.Acknowledged)], _firstTimeline);
 
     private Ledger ClientLedger => _applications.Single(static a => a.Kind == ApplicationKind.Client).Ledger;
 
@@ -61,6 +60,7 @@ internal sealed class RunClients : IAsyncDisposable
                 StartWriterAsync(Port.NewPrimary, primary, new(s_new, KeepsConnection: false)),
                 .. suffers.SelectMany(host => (Task[])[StartInsideAsync(host, pool), StartInsideAsync(host, primary)]),
             ]);
+            clients._firstTimeline = clients.Writes().Max(static a => a.Timeline);
             int replicas = cluster.Topology.HAProxy.ReplicasPort;
             clients._reader = StatementClient.Start(cluster.ConnectionString(replicas, measured), new(s_open), Read);
             clients._replicaTransactions = ListClient.OfReplicas(cluster.ConnectionString(replicas, hosts), clients._transactions.Count + 1);

@@ -11,6 +11,10 @@ internal sealed record SeriesFault(string Name, Func<SeriesHost, Task> Inject, F
     public static SeriesFault StoppedDuringLoad { get; } =
         new("member stopped during a bulk load", static host => host.StopDuringLoad(), static host => host.StartMember());
 
+    /// <summary>Its duration is close to <c>leaderSilenceTimeout</c>, so the host can return at any stage of a failover.</summary>
+    public static SeriesFault ShortCut { get; } =
+        new("host cut off briefly", static host => host.Lab.Cut(host.Name), static host => host.Lab.Heal(host.Name));
+
     /// <summary>The faults of a whole host. They can outlast a leader's lock.</summary>
     public static IReadOnlyList<SeriesFault> OfHosts { get; } =
     [
@@ -21,6 +25,7 @@ internal sealed record SeriesFault(string Name, Func<SeriesHost, Task> Inject, F
     public static IReadOnlyList<SeriesFault> All { get; } =
     [
         .. OfHosts,
+        ShortCut,
         new("PostgreSQL's container frozen", static host => host.Docker("pause", host.PatroniMember), static host => host.Thaw()),
         StoppedDuringLoad,
         new("PostgreSQL's container killed", static host => host.Docker("kill", host.PatroniMember)),

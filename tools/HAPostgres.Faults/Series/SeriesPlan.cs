@@ -12,8 +12,8 @@ internal sealed record SeriesStep(EquatableArray<PlannedFault> Faults, TimeSpan 
 /// <summary>An endless sequence of steps, which the seed determines.</summary>
 internal static class SeriesPlan
 {
-    /// <summary>Each round has ten faults: this number of single ones, and three that overlap.</summary>
-    private const int SinglesPerRound = 7;
+    /// <summary>Each round has ten faults: five single ones, two that overlap, and three that overlap.</summary>
+    private const int StepsPerRound = 7;
 
     public static IEnumerable<SeriesStep> Of(int seed)
     {
@@ -21,14 +21,26 @@ internal static class SeriesPlan
         Random random = new(seed);
         while (true)
         {
-            int overlapping = random.Next(SinglesPerRound + 1);
-            for (int i = 0; i <= SinglesPerRound; i++)
-                yield return new(i == overlapping ? LeaveLaggingReplica() : Single(), Between(3, 120));
+            int lagging = random.Next(StepsPerRound),
+                brief = (lagging + 1 + random.Next(StepsPerRound - 1)) % StepsPerRound;
+            for (int i = 0; i < StepsPerRound; i++)
+            {
+                yield return new(
+                    i == lagging ? LeaveLaggingReplica()
+                        : i == brief ? CutLeaderBriefly()
+                        : Single(),
+                    Between(3, 120)
+                );
+            }
         }
 
         // Half of the faults affect the leader's host.
-        EquatableArray<PlannedFault> Single() =>
-            EquatableArray.Of(new PlannedFault(OneOf(SeriesFault.All), random.Next(2) == 0 ? 0 : 1 + random.Next(2), Between(3, 40)));
+        EquatableArray<PlannedFault> Single() => EquatableArray.Of(Plan(OneOf(SeriesFault.All), random.Next(2) == 0 ? 0 : 1 + random.Next(2)));
+
+        EquatableArray<PlannedFault> CutLeaderBriefly() =>
+            EquatableArray.Of(new(SeriesFault.Slowed, 1 + random.Next(2), Between(3, 8)), Plan(SeriesFault.ShortCut, 0));
+
+        PlannedFault Plan(SeriesFault fault, int host) => new(fault, host, fault == SeriesFault.ShortCut ? Between(1, 6) : Between(3, 40));
 
         // The leader has time to stop counting on the stopped replica. Its own failure lasts long enough for a promotion.
         EquatableArray<PlannedFault> LeaveLaggingReplica()
