@@ -41,7 +41,14 @@ public class ArgumentsTests
         Arguments arguments = Arguments.Parse(["--compare", "--runs", "5", "deploy", "switchover"], FaultCatalogue.Names);
 
         Assert.Equal(
-            [(false, 1, "deploy switchover"), (true, 2, "switchover"), (false, 2, "deploy switchover"), (true, 2, "switchover"), (false, 2, "deploy switchover"), (true, 1, "switchover")],
+            [
+                (false, 1, "deploy switchover"),
+                (true, 2, "switchover"),
+                (false, 2, "deploy switchover"),
+                (true, 2, "switchover"),
+                (false, 2, "deploy switchover"),
+                (true, 1, "switchover"),
+            ],
             arguments.Deployments().Select(static a => (a.HandWritten, a.Runs, string.Join(' ', a.Faults)))
         );
         Assert.Equal(Results.ReliabilitySummary.MainFaults, Arguments.Parse(["--compare"], FaultCatalogue.Names).Faults);
@@ -114,7 +121,7 @@ public class ArgumentsTests
     [InlineData("--random cannot be combined", "--random", "1", "host-cut")]
     [InlineData("--random cannot be combined", "--random", "1", "--hand-written")]
     [InlineData("unknown option '--run'", "--run", "5")]
-    [InlineData("unknown fault 'host-cut'", "host-cut")]
+    [InlineData("unknown fault 'host-cat'", "host-cat")]
     public void A_mistake_is_named(string mistake, params string[] args) =>
         Assert.Contains(mistake, Arguments.Parse(args, s_known).Mistake, StringComparison.Ordinal);
 }

@@ -10,7 +10,9 @@ public class FaultTimingTests
     public void Five_runs_are_spread_over_the_renewal_period() =>
         Assert.Equal(
             [110.5, 111.5, 107.5, 108.5, 109.5],
-            Enumerable.Range(0, 5).Select(static run => FaultTiming.Injection(At(100), At(5), FaultTiming.Phase(run, 5), At(107)).TotalSeconds)
+            Enumerable
+                .Range(0, 5)
+                .Select(static run => FaultTiming.Injection(At(100), At(5), FaultTiming.Phase(run, 5), At(107)).TotalSeconds)
         );
 
     [Theory]

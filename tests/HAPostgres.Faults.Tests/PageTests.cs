@@ -56,11 +56,7 @@ public class PageTests
 
         string page = ReliabilityPage.Of([Sample.Result(run, run, Sample.Run())]);
 
-        Assert.Contains(
-            "| `host-cut` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 duplicated |\n",
-            page,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("| `host-cut` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 duplicated |\n", page, StringComparison.Ordinal);
         Assert.Contains("| Total | 2 | 0 | 0 |", page, StringComparison.Ordinal);
     }
 
@@ -83,11 +79,7 @@ public class PageTests
 
         Assert.Contains("| 1, and 1 inconclusive | 20.0 |", MatrixTable.Of([result]), StringComparison.Ordinal);
         Assert.Contains("| 1 of 2 | 20.0 |", ReliabilityPage.Of([result]), StringComparison.Ordinal);
-        Assert.Contains(
-            "- host-cut, run 2: inconclusive: the check: no answer\n",
-            ReliabilityPage.Of([result]),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("- host-cut, run 2: inconclusive: the check: no answer\n", ReliabilityPage.Of([result]), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,8 +40,7 @@ public class SeriesTests
         });
 
     [Fact]
-    public void Each_round_cuts_the_leader_off_briefly_while_a_replica_is_slow() =>
-        Assert.All(s_many[..490].Chunk(7), static round =>
+    public void Each_round_cuts_the_leader_off_briefly_while_a_replica_is_slow() => Assert.All(s_many[..490].Chunk(7), static round =>
         {
             var faults = Assert.Single(round, static s => s.Faults.Count == 2).Faults;
 

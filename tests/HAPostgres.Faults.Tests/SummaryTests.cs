@@ -46,13 +46,25 @@ public class SummaryTests
         Assert.Contains("| 20.0 | 4.0 | 0.20 | 5.0 | 0.25 | 8.0 | 0.40 |\n", page, StringComparison.Ordinal);
 
         static RunResult Run(double pool, double primary, double client) =>
-            Sample.Run() with { Gaps = new Dictionary<Port, double> { [Port.Pool] = pool, [Port.Primary] = primary, [Port.Client] = client } };
+            Sample.Run() with
+            {
+                Gaps = new Dictionary<Port, double>
+                {
+                    [Port.Pool] = pool,
+                    [Port.Primary] = primary,
+                    [Port.Client] = client,
+                },
+            };
     }
 
     [Fact]
     public void False_alarms_are_counted()
     {
-        FaultResult result = Sample.Result(Sample.Run(1), Sample.Run(3) with { Successor = "node1" }) with { Fault = "bulk-load", KeepsLeader = true };
+        FaultResult result = Sample.Result(Sample.Run(1), Sample.Run(3) with { Successor = "node1" }) with
+        {
+            Fault = "bulk-load",
+            KeepsLeader = true,
+        };
 
         Assert.Contains("on the leader | 2 | 1 | **2.0** (1.0 to 3.0) |\n", ReliabilitySummary.Of([result]), StringComparison.Ordinal);
     }

@@ -103,7 +103,8 @@ public class VerdictTests
     }
 
     [Fact]
-    public void A_violation_that_the_fault_found_fails_the_run() => Says("released early", Sample.Run() with { Violations = ["released early"] });
+    public void A_violation_that_the_fault_found_fails_the_run() =>
+        Says("released early", Sample.Run() with { Violations = ["released early"] });
 
     private static void Says(string problem, RunResult run)
     {

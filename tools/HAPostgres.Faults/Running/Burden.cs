@@ -40,7 +40,8 @@ internal static class Burden
     public static Task Load(this Scene scene, string host) => scene.DockerOn(host, ["exec", scene.Patroni(host), .. s_load]);
 
     /// <summary>Starts <see cref="Load"/>, and does not wait for it.</summary>
-    public static Task BeginLoad(this Scene scene, string host) => scene.DockerOn(host, ["exec", "--detach", scene.Patroni(host), .. s_load]);
+    public static Task BeginLoad(this Scene scene, string host) =>
+        scene.DockerOn(host, ["exec", "--detach", scene.Patroni(host), .. s_load]);
 
     /// <summary>Removes what an earlier run wrote, and its files: the room would only come back in the middle of the next one.</summary>
     public static Task RemoveLoad(this Scene scene, string host) =>

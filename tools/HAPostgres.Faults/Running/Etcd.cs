@@ -16,7 +16,9 @@ internal static class Etcd
         if (!response.TryGetProperty("kvs", out JsonElement found))
             return null;
         // etcd omits an empty value.
-        return found[0].TryGetProperty("value", out JsonElement value) ? System.Text.Encoding.UTF8.GetString(value.GetBytesFromBase64()) : "";
+        return found[0].TryGetProperty("value", out JsonElement value)
+            ? System.Text.Encoding.UTF8.GetString(value.GetBytesFromBase64())
+            : "";
     }
 
     public static async Task UntilEarlyReleaseIsAllowed(this Scene scene, CancellationToken cancel)
@@ -117,7 +119,8 @@ internal static class Etcd
     private static Task<string> SignalYieldAsync(Scene scene, string signal) =>
         RunAsync(scene, scene.Leader, "bash", "-c", $"pid={Scene.Process("/yield-leadership$")}; [[ -z $pid ]] || kill -{signal} $pid");
 
-    private static string PathOf(this Scene scene, string key) => $"{scene.Topology.Patroni.Namespace}/{scene.Topology.Patroni.Scope}/{key}";
+    private static string PathOf(this Scene scene, string key) =>
+        $"{scene.Topology.Patroni.Namespace}/{scene.Topology.Patroni.Scope}/{key}";
 
     /// <summary>Warnings follow the first line of the output.</summary>
     private static async Task<JsonElement> JsonAsync(Scene scene, string host, params string[] arguments) =>

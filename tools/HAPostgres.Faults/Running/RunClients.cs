@@ -63,7 +63,10 @@ internal sealed class RunClients : IAsyncDisposable
             clients._firstTimeline = clients.Writes().Max(static a => a.Timeline);
             int replicas = cluster.Topology.HAProxy.ReplicasPort;
             clients._reader = StatementClient.Start(cluster.ConnectionString(replicas, measured), new(s_open), Read);
-            clients._replicaTransactions = ListClient.OfReplicas(cluster.ConnectionString(replicas, hosts), clients._transactions.Count + 1);
+            clients._replicaTransactions = ListClient.OfReplicas(
+                cluster.ConnectionString(replicas, hosts),
+                clients._transactions.Count + 1
+            );
             await Task.WhenAll(clients._reader.WaitFor(5, TimeSpan.FromSeconds(20)), clients.WaitForClient());
             return clients;
         }
@@ -74,12 +77,16 @@ internal sealed class RunClients : IAsyncDisposable
         }
 
         async Task StartWriterAsync(Port port, int number, ClientOptions options) =>
-            clients._writers.Enqueue((port, await MeasuringWriter.Start(cluster.ConnectionString(number, measured), TableOf(port), options)));
+            clients._writers.Enqueue(
+                (port, await MeasuringWriter.Start(cluster.ConnectionString(number, measured), TableOf(port), options))
+            );
 
         async Task StartInsideAsync(string host, int number)
         {
             string own = cluster.ConnectionString(number, host) + Keepalive;
-            clients._inside.Enqueue(await MeasuringWriter.Start(own, $"inside_{host}_{number}", new(s_open, Namespace: lab.NetworkOf(host))));
+            clients._inside.Enqueue(
+                await MeasuringWriter.Start(own, $"inside_{host}_{number}", new(s_open, Namespace: lab.NetworkOf(host)))
+            );
         }
     }
 

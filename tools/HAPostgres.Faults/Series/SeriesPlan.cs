@@ -35,7 +35,8 @@ internal static class SeriesPlan
         }
 
         // Half of the faults affect the leader's host.
-        EquatableArray<PlannedFault> Single() => EquatableArray.Of(Plan(OneOf(SeriesFault.All), random.Next(2) == 0 ? 0 : 1 + random.Next(2)));
+        EquatableArray<PlannedFault> Single() =>
+            EquatableArray.Of(Plan(OneOf(SeriesFault.All), random.Next(2) == 0 ? 0 : 1 + random.Next(2)));
 
         EquatableArray<PlannedFault> CutLeaderBriefly() =>
             EquatableArray.Of(new(SeriesFault.Slowed, 1 + random.Next(2), Between(3, 8)), Plan(SeriesFault.ShortCut, 0));

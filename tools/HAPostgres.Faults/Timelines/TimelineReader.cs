@@ -10,7 +10,13 @@ internal static class TimelineReader
     /// <param name="name">Names the file of the logs in TestResults/timelines.</param>
     /// <param name="clientHost">The first host in the measured client's list.</param>
     /// <param name="gap">The interval, on the clock of <see cref="Ledger.Now"/>.</param>
-    public static async Task<Timeline> ReadAsync(string name, Scene scene, string clientHost, CpuRecording recording, (TimeSpan From, TimeSpan To) gap)
+    public static async Task<Timeline> ReadAsync(
+        string name,
+        Scene scene,
+        string clientHost,
+        CpuRecording recording,
+        (TimeSpan From, TimeSpan To) gap
+    )
     {
         DateTimeOffset origin = DateTimeOffset.UtcNow - Ledger.Now,
             from = origin + gap.From,
