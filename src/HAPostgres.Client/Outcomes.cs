@@ -21,12 +21,17 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
           OR pg_catalog.set_config('client_min_messages', 'warning', true) IS NOT NULL)
         """;
 
+    /// <summary>Always true. Makes the commit wait for a replica, so that a former leader cannot report an outcome.</summary>
+    private const string Waits = $"""
+        ({ShowsWarnings} AND (pg_catalog.current_setting('synchronous_commit') NOT IN ('off', 'local')
+          OR pg_catalog.set_config('synchronous_commit', 'on', true) IS NOT NULL))
+        """;
+
     private const string Insert = "INSERT INTO hapostgres.outcome (token, committed, at) VALUES";
     private const string Now = "pg_catalog.clock_timestamp()";
     private const string Write = $"{Insert} ($1, {ShowsWarnings}, {Now})";
-    private const string Ask =
-        $"{Insert} ($1, NOT {ShowsWarnings}, {Now}) ON CONFLICT (token) DO UPDATE SET at = {Now} RETURNING committed";
-    private const string AskExpired = $"UPDATE hapostgres.outcome SET at = {Now} WHERE token = $1 AND {ShowsWarnings} RETURNING committed";
+    private const string Ask = $"{Insert} ($1, NOT {Waits}, {Now}) ON CONFLICT (token) DO UPDATE SET at = {Now} RETURNING committed";
+    private const string AskExpired = $"UPDATE hapostgres.outcome SET at = {Now} WHERE token = $1 AND {Waits} RETURNING committed";
 
     private readonly OutcomeTable _table = new(log);
     private bool _prepares = prepares;
@@ -219,8 +224,9 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
             await Failures.InspectAsync(connection, e, async).ConfigureAwait(false);
             throw;
         }
-        if (canceled.Occurred)
-            throw new NpgsqlException("No replica confirmed the commit", new TimeoutException("PostgreSQL stopped waiting for a replica."));
+        // If the row arrives before the commit, Npgsql returns it even if the connection then breaks because of a timeout.
+        if (canceled.Occurred || connection.State != ConnectionState.Open)
+            throw new NpgsqlException("No replica confirmed the commit", new TimeoutException("The wait for a replica ended early."));
         return committed as bool?
             ?? throw new CommitOutcomeUnknownException(
                 token,

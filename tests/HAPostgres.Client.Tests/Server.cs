@@ -80,6 +80,9 @@ internal sealed class Server(string folder, int port) : IDisposable
 
     public void Promote() => Run("pg_ctl", "--pgdata", Data, "--wait", "promote");
 
+    /// <summary>Each backend sends a warning, together with the results that it has buffered.</summary>
+    public void StopImmediately() => Run("pg_ctl", "--pgdata", Data, "--wait", "--mode=immediate", "stop");
+
     /// <summary>Ends all of its processes at once.</summary>
     public void Kill()
     {

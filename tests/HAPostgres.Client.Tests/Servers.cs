@@ -88,6 +88,24 @@ public sealed class Servers : IDisposable
         _replica.Follow(LeadingServer);
     }
 
+    /// <summary>Promotes the replica while the former leader keeps running. The hosts still route to the former leader.</summary>
+    internal Server Overlap()
+    {
+        _replica.Sql("ALTER SYSTEM SET synchronous_standby_names = ''");
+        StopReplication();
+        _replica.Promote();
+        (LeadingServer, _replica) = (_replica, LeadingServer);
+        return _replica;
+    }
+
+    /// <summary>Stops the former leader, routes the hosts to its successor, and restores replication.</summary>
+    internal void EndOverlap()
+    {
+        _replica.StopImmediately();
+        Lead(LeadingServer.Port);
+        _replica.Follow(LeadingServer);
+    }
+
     /// <summary>Has the hosts lead to a port, or nowhere with 0.</summary>
     internal void Lead(int port)
     {
