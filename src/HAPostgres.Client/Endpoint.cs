@@ -16,7 +16,7 @@ internal sealed record Endpoint(
     Func<Exception, Exception?> MissingSecret
 )
 {
-    public TimeSpan SilenceTimeout => Options.SilenceTimeout ?? TimeSpan.FromSeconds(4);
+    public TimeSpan SilenceTimeout => Options.SilenceTimeout ?? TimeSpan.FromSeconds(2);
 
     /// <summary>With its own connection string, an application keeps the wait for a free connection that <c>Timeout</c> sets.</summary>
     public bool WaitsForFreeConnection => Options.ConnectionString is null;

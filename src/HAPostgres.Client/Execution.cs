@@ -4,8 +4,8 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// Lets one method serve synchronous and asynchronous callers. If <c>async</c> is false, only synchronous I/O is used, and the returned
-/// task is complete.
+/// Lets one method serve synchronous and asynchronous callers. If <c>async</c> is false, the method blocks, and the returned task is
+/// complete.
 /// </summary>
 internal static class Execution
 {

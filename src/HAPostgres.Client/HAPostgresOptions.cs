@@ -45,8 +45,8 @@ public sealed class HAPostgresOptions
     public TimeSpan? MaxWait { get; set; }
 
     /// <summary>
-    /// How long a host may leave packets unacknowledged before its connections are closed (Linux only). The default is 4 seconds. Zero
-    /// turns the check off.
+    /// How long a host may respond to nothing before the client leaves it and, on Linux, closes its connections. The default is
+    /// 2 seconds. Zero turns the check off.
     /// </summary>
     public TimeSpan? SilenceTimeout { get; set; }
 

@@ -9,7 +9,8 @@ namespace HAPostgres.Client;
 /// <summary>Connections to one port of the cluster. Opening a connection skips lost hosts and waits for a failover to finish.</summary>
 public sealed class HostsDataSource : DbDataSource
 {
-    private static readonly TimeSpan s_slowOpen = TimeSpan.FromSeconds(1);
+    /// <summary>An open can be slow for another reason than a silent host, so its last attempt is not interrupted.</summary>
+    private const int MostInterruptions = 5;
 
     private readonly Endpoint _endpoint;
     private readonly Log _log;
@@ -26,8 +27,8 @@ public sealed class HostsDataSource : DbDataSource
     internal HostsDataSource(Endpoint endpoint, Log log)
     {
         (_endpoint, _log, _stateChanged) = (endpoint, log, OnStateChange);
-        _sources = new(() => new(NewBuilder));
-        _sockets = new(endpoint.SilenceTimeout, (host, port) => _sources.Value.Leave(host, port), log);
+        _sockets = new(endpoint.SilenceTimeout, (host, port) => _sources!.Value.Leave(host, port), log);
+        _sources = new(() => new(NewBuilder, _sockets));
     }
 
     /// <summary>
@@ -123,12 +124,28 @@ public sealed class HostsDataSource : DbDataSource
         NpgsqlConnection? given = null
     )
     {
+        int interruptions = 0;
         while (true)
         {
             NpgsqlConnection connection = given ?? Connect(Sources.WithoutSilentHosts);
+            using CancellationTokenSource? interrupt =
+                interruptions < MostInterruptions && IsInterruptible(given, async)
+                    ? CancellationTokenSource.CreateLinkedTokenSource(cancel)
+                    : null;
             try
             {
-                await OpenOnceAsync(connection, validates, async, cancel).ConfigureAwait(false);
+                await OpenOnceAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
+                // An enlisted connection cannot be replaced.
+                if (validates && Transaction.Current is null && _sockets.Of(connection) is { } socket && !Sockets.IsQuiet(socket))
+                    await connection.ScalarAsync("SELECT 1", async, cancel).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is OperationCanceledException or NpgsqlException && interrupt?.IsCancellationRequested == true)
+            {
+                await connection.CloseAsync(async).ConfigureAwait(false);
+                cancel.ThrowIfCancellationRequested();
+                interruptions++;
+                Sources.ForgetHostStates();
+                continue;
             }
             catch (NpgsqlException e)
             {
@@ -172,35 +189,46 @@ public sealed class HostsDataSource : DbDataSource
         }
     }
 
-    private async Task OpenOnceAsync(NpgsqlConnection connection, bool validates, bool async, CancellationToken cancel)
+    /// <summary>Whether an attempt can be canceled, and the next one can use another host.</summary>
+    private bool IsInterruptible(NpgsqlConnection? given, bool async) =>
+        Sources.HasSeveralHosts
+        && _endpoint.SilenceTimeout > TimeSpan.Zero
+        // Only OpenAsync can be canceled. An application that configures Npgsql may have callbacks that support only Open.
+        && (async || _endpoint.Configure is null)
+        // These connections cannot change their data source, which starts with another host only if it balances the load.
+        && ((given is null && Transaction.Current is null) || Sources.Balances(given));
+
+    private async Task OpenOnceAsync(NpgsqlConnection connection, CancellationTokenSource? interrupt, bool async, CancellationToken cancel)
     {
-        Timer? slow = async ? null : WatchOpen();
         try
         {
-            Task opening = connection.OpenAsync(async, cancel);
-            // An idle connection from the pool needs no timer.
-            slow ??= opening.IsCompletedSuccessfully ? null : WatchOpen();
-            await opening.ConfigureAwait(false);
+            await OpenWatchedAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
         }
         catch (NpgsqlException e) when (Failures.IsEveryHostSkipped(e))
         {
             Sources.ForgetHostStates();
-            await connection.OpenAsync(async, cancel).ConfigureAwait(false);
+            await OpenWatchedAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
         }
-        finally
-        {
-            slow?.Dispose();
-        }
-        // An enlisted connection cannot be replaced.
-        if (validates && Transaction.Current is null && _sockets.Of(connection) is { } socket && !Sockets.IsQuiet(socket))
-            await connection.ScalarAsync("SELECT 1", async, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Probes the hosts if an open is slow. Npgsql does not report which host delays it.</summary>
-    private Timer? WatchOpen() =>
-        Sources.HasSeveralHosts
-            ? new(static sources => ((Sources)sources!).CheckHosts(), Sources, s_slowOpen, Timeout.InfiniteTimeSpan)
-            : null;
+    private async Task OpenWatchedAsync(
+        NpgsqlConnection connection,
+        CancellationTokenSource? interrupt,
+        bool async,
+        CancellationToken cancel
+    )
+    {
+        Task? opening = async || interrupt is not null ? connection.OpenAsync(interrupt?.Token ?? cancel) : null;
+        // An idle connection from the pool needs no timer.
+        using SlowOpen? slow =
+            opening?.IsCompleted != true && Sources.HasSeveralHosts ? new(Sources, connection.ConnectionString, interrupt) : null;
+        if (opening is null)
+            connection.Open();
+        else if (async)
+            await opening.ConfigureAwait(false);
+        else
+            opening.GetAwaiter().GetResult();
+    }
 
     /// <returns>False if the application's own connection initializer prevents the reload.</returns>
     internal async Task<bool> ReloadTypesAsync(bool async, CancellationToken cancel)

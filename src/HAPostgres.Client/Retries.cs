@@ -9,6 +9,10 @@ internal sealed class Retries(TimeSpan maxWait, Log log)
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(1);
 
+    /// <summary>Most failovers end within this time. The pauses stay short during it, because they add to the downtime.</summary>
+    private static readonly TimeSpan s_failover = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_longestInFailover = TimeSpan.FromMilliseconds(150);
+
     private readonly Stopwatch _since = new();
     private TimeSpan _pause = s_shortest;
 
@@ -24,7 +28,8 @@ internal sealed class Retries(TimeSpan maxWait, Log log)
         }
         log.Retry(error, isFirst: _pause == s_shortest);
         TimeSpan next = _pause * (0.5 + Random.Shared.NextDouble());
-        _pause = _pause * 2 < s_longest ? _pause * 2 : s_longest;
+        TimeSpan longest = _since.Elapsed < s_failover && !Failures.IsOfRunningLeader(error) ? s_longestInFailover : s_longest;
+        _pause = _pause * 2 < longest ? _pause * 2 : longest;
         return next;
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -10,22 +11,26 @@ namespace HAPostgres.Client;
 /// Shuts down the sockets whose peer has stopped acknowledging packets, so that a waiting command fails and can be retried through
 /// another host. Npgsql alone waits for the command timeout, and Linux retransmits for about 15 minutes.
 /// </summary>
-/// <param name="limit">How long a peer may be silent. Zero turns the check off.</param>
+/// <param name="limit">How long a host may be silent. Zero turns the check off.</param>
 /// <param name="silent">Receives the host and port of a silent peer.</param>
 /// <param name="log">Reports an incompatible version of Npgsql.</param>
 internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log log)
 {
+    /// <summary>If its host responds, one socket may be silent for this multiple of the limit, which tolerates packet loss.</summary>
+    private const int SingleSocketFactor = 4;
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
+
     private readonly Dictionary<Socket, Peer> _open = [];
+    private readonly Dictionary<IPEndPoint, Task<bool>> _confirmations = [];
     private bool _isAccessible = true;
 
-    /// <summary>Sends several keepalives within the limit, unless the application has configured them.</summary>
+    /// <summary>Sends keepalives within the limit, unless the application has configured them.</summary>
     public static void KeepAlive(NpgsqlConnectionStringBuilder text, TimeSpan limit)
     {
         bool isConfigured = text.TcpKeepAliveTime > 0 || (!text.TcpKeepAlive && text.ShouldSerialize("TCP Keepalive"));
         // Npgsql fails to connect if it cannot set the options, and a Unix socket does not have them.
-        bool hasUnixSocket = (text.Host ?? "")
-            .Split(',', StringSplitOptions.TrimEntries)
-            .Any(static host => Path.IsPathRooted(host) || host.StartsWith('@'));
+        bool hasUnixSocket = (text.Host ?? "").Split(',', StringSplitOptions.TrimEntries).Any(IsUnixSocket);
         if (limit <= TimeSpan.Zero || isConfigured || hasUnixSocket)
             return;
         int seconds = (int)Math.Ceiling(limit.TotalSeconds / 4);
@@ -33,6 +38,8 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
         if (text.TcpKeepAliveInterval == 0)
             text.TcpKeepAliveInterval = seconds;
     }
+
+    public static bool IsUnixSocket(string host) => Path.IsPathRooted(host) || host.StartsWith('@');
 
     /// <summary>Whether the socket is open and has received nothing. A server that ends an idle session sends an error or a FIN.</summary>
     public static bool IsQuiet(Socket socket)
@@ -68,12 +75,51 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
             return;
         lock (_open)
         {
-            if (_open.ContainsKey(socket))
+            if (_open.ContainsKey(socket) || AddressOf(socket) is not { } address)
                 return;
-            _open.Add(socket, new(host, port));
+            _open.Add(socket, new(host, port, address));
             if (_open.Count == 1)
                 Execution.InBackground(CheckAsync);
         }
+    }
+
+    /// <summary>Whether an address responds to nothing for the whole limit. If so, all of its sockets have been shut down.</summary>
+    public Task<bool> IsLostAsync(IPEndPoint address)
+    {
+        if (limit <= TimeSpan.Zero)
+            return Task.FromResult(false);
+        lock (_open)
+        {
+            if (!_confirmations.TryGetValue(address, out Task<bool>? running))
+                _confirmations[address] = running = Task.Run(() => ConfirmAsync(address));
+            return running;
+        }
+    }
+
+    private async Task<bool> ConfirmAsync(IPEndPoint address)
+    {
+        bool isUnanswered = !IsHeard(address, s_interval) && await Handshakes.AreUnansweredAsync(address, limit).ConfigureAwait(false);
+        KeyValuePair<Socket, Peer>[] lost;
+        lock (_open)
+        {
+            _confirmations.Remove(address);
+            // A server whose listen queue is full ignores new connections, but serves the existing ones.
+            if (!isUnanswered || IsHeard(address, limit))
+                return false;
+            lost = [.. _open.Where(s => s.Value.Address.Equals(address))];
+        }
+        // The hosts are left first, so that the retry of a failed command avoids them.
+        foreach ((string host, int port) in lost.Select(static s => (s.Value.Host, s.Value.Port)).Distinct())
+            silent(host, port);
+        foreach ((Socket socket, _) in lost)
+            ShutDown(socket);
+        return true;
+    }
+
+    private bool IsHeard(IPEndPoint address, TimeSpan within)
+    {
+        lock (_open)
+            return _open.Any(s => s.Value.Address.Equals(address) && StateOf(s.Key)?.Silence < within);
     }
 
     private async Task CheckAsync()
@@ -81,25 +127,47 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
         bool isAnyLeft;
         do
         {
-            await Task.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
-            List<(Socket, Peer)> lost = [];
+            await Task.Delay(s_interval).ConfigureAwait(false);
             lock (_open)
             {
                 foreach ((Socket socket, Peer peer) in _open)
                 {
-                    if (!socket.Connected)
+                    if (socket.Connected)
+                        Check(socket, peer);
+                    else
                         _open.Remove(socket);
-                    else if (peer.IsLost(SilenceOf(socket), limit))
-                        lost.Add((socket, peer));
                 }
                 isAnyLeft = _open.Count > 0;
             }
-            foreach ((Socket socket, Peer peer) in lost)
-            {
-                silent(peer.Host, peer.Port);
-                ShutDown(socket);
-            }
         } while (isAnyLeft);
+    }
+
+    private void Check(Socket socket, Peer peer)
+    {
+        if (StateOf(socket) is not { IsWaiting: true, Silence: var silence } || silence < s_interval)
+        {
+            peer.Waited = TimeSpan.Zero;
+            return;
+        }
+        // The first check can fall between a packet and its acknowledgement.
+        if (peer.Waited > TimeSpan.Zero)
+            _ = IsLostAsync(peer.Address);
+        if (peer.Waited >= limit && silence > SingleSocketFactor * limit)
+            ShutDown(socket);
+        peer.Waited += s_interval;
+    }
+
+    /// <returns>Null if the socket has been closed, or is a Unix socket.</returns>
+    private static IPEndPoint? AddressOf(Socket socket)
+    {
+        try
+        {
+            return socket.RemoteEndPoint as IPEndPoint;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            return null;
+        }
     }
 
     /// <summary>
@@ -121,10 +189,11 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
     }
 
     /// <summary>
-    /// The time since the last packet from the peer, or null if no packet awaits acknowledgement. While the peer's receive window is
+    /// The time since the last packet from the peer, and whether a packet awaits acknowledgement. While the peer's receive window is
     /// closed, Linux sends probes up to two minutes apart, so the time alone does not indicate a failure.
     /// </summary>
-    private static TimeSpan? SilenceOf(Socket socket)
+    /// <returns>Null if the connection has ended.</returns>
+    private static (TimeSpan Silence, bool IsWaiting)? StateOf(Socket socket)
     {
         const int IPPROTO_TCP = 6;
         const int TCP_INFO = 11;
@@ -136,27 +205,19 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // The socket has been closed, or is a Unix socket.
             return null;
         }
         // Fields of struct tcp_info. Times are in milliseconds before now.
         (byte state, byte probes, uint unacked) = (info[0], info[3], MemoryMarshal.Read<uint>(info[24..]));
         uint sent = MemoryMarshal.Read<uint>(info[44..]);
         uint received = Math.Min(MemoryMarshal.Read<uint>(info[52..]), MemoryMarshal.Read<uint>(info[56..]));
-        return state == TCP_ESTABLISHED && (probes > 0 || (unacked > 0 && sent < received)) ? TimeSpan.FromMilliseconds(received) : null;
+        return state == TCP_ESTABLISHED ? (TimeSpan.FromMilliseconds(received), probes > 0 || (unacked > 0 && sent < received)) : null;
     }
 
-    private sealed record Peer(string Host, int Port)
+    private sealed record Peer(string Host, int Port, IPEndPoint Address)
     {
-        private bool _wasWaiting;
-
-        /// <summary>Requires two checks in a row, because one check can fall between a probe and its acknowledgement.</summary>
-        public bool IsLost(TimeSpan? silence, TimeSpan limit)
-        {
-            bool isLost = _wasWaiting && silence > limit;
-            _wasWaiting = silence is not null;
-            return isLost;
-        }
+        /// <summary>For how long consecutive checks have found the socket waiting for an acknowledgement.</summary>
+        public TimeSpan Waited { get; set; }
     }
 
     // Npgsql has no public access to its socket.

@@ -13,21 +13,24 @@ internal sealed class Sources : IDisposable
     private readonly ConcurrentDictionary<string, Lazy<NpgsqlDataSource>> _others = new();
     private readonly CancellationTokenSource _disposed = new();
     private readonly Host[] _hosts;
-    private readonly int _defaultPort;
+    private readonly Sockets _sockets;
+    private readonly bool _balances;
     private volatile string[] _silent = [];
 
     /// <param name="configure">Returns a new builder with the settings of the manifest and of the application.</param>
-    public Sources(Func<NpgsqlDataSourceBuilder> configure)
+    /// <param name="sockets">Decides whether an address is lost.</param>
+    public Sources(Func<NpgsqlDataSourceBuilder> configure, Sockets sockets)
     {
-        _configure = configure;
+        (_configure, _sockets) = (configure, sockets);
         NpgsqlDataSourceBuilder builder = configure();
         All = builder.ConnectionStringBuilder.Host?.Contains(',') == true ? builder.BuildMultiHost() : builder.Build();
-        _defaultPort = builder.ConnectionStringBuilder.Port;
+        _balances = builder.ConnectionStringBuilder.LoadBalanceHosts;
+        int port = builder.ConnectionStringBuilder.Port;
         _hosts =
         [
             .. builder
                 .ConnectionStringBuilder.Host!.Split(',', StringSplitOptions.TrimEntries)
-                .Select(address => new Host(address, () => Probe(address), Update, _disposed.Token)),
+                .Select(address => new Host(address, port, () => Probe(address), Update, _disposed.Token)),
         ];
     }
 
@@ -50,6 +53,10 @@ internal sealed class Sources : IDisposable
     public bool Owns(NpgsqlConnection connection) =>
         All.ConnectionString == connection.ConnectionString || Created.Any(s => s.ConnectionString == connection.ConnectionString);
 
+    /// <summary>Whether <see cref="All"/> balances the load, and is the source of the connection if there is one.</summary>
+    public bool Balances(NpgsqlConnection? connection) =>
+        _balances && (connection is null || connection.ConnectionString == All.ConnectionString);
+
     /// <summary>Makes Npgsql try each host again, and check an idle connection before it is reused.</summary>
     public void ForgetHostStates()
     {
@@ -57,17 +64,27 @@ internal sealed class Sources : IDisposable
             source.ClearDatabaseStates();
     }
 
-    public void CheckHosts()
+    /// <param name="logins">Whether to also check that each host completes a login.</param>
+    public void CheckHosts(bool logins)
     {
         foreach (Host host in _hosts)
-            host.Check();
+        {
+            host.CheckAddresses(_sockets);
+            if (logins)
+                host.Check();
+        }
     }
+
+    /// <summary>Whether a connection with these settings can wait for a silent host while another host is not silent.</summary>
+    public bool ListsSilentHost(string connectionString) =>
+        _silent is [_, ..] silent
+        && new NpgsqlConnectionStringBuilder(connectionString).Host?.Split(',', StringSplitOptions.TrimEntries).Any(silent.Contains)
+            == true;
 
     public void Leave(string name, int port)
     {
-        string[] forms = [$"{name}:{port}", $"[{name}]:{port}", .. port == _defaultPort ? [name] : Array.Empty<string>()];
         if (HasSeveralHosts)
-            Array.Find(_hosts, h => forms.Contains(h.Address))?.Leave();
+            Array.Find(_hosts, h => h.Target == (name.Trim('[', ']'), port))?.Leave();
     }
 
     private void Update()

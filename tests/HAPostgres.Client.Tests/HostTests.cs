@@ -196,10 +196,14 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
     /// <summary>Answers nothing, until so many clients have given up.</summary>
     private static async Task HoldAsync(TcpListener listener, int connections)
     {
-        for (int i = 0; i < connections; i++)
+        while (connections > 0)
         {
             using TcpClient client = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
-            await client.GetStream().CopyToAsync(Stream.Null, TestContext.Current.CancellationToken);
+            using MemoryStream login = new();
+            await client.GetStream().CopyToAsync(login, TestContext.Current.CancellationToken);
+            // The check of an address sends nothing.
+            if (login.Length > 0)
+                connections--;
         }
     }
 }

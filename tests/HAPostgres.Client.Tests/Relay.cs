@@ -94,7 +94,18 @@ internal sealed class Relay : IDisposable
         DropPackets(SO_ATTACH_FILTER);
     }
 
-    public void Return() => DropPackets(SO_DETACH_FILTER);
+    /// <summary>Drops the packets of the existing connections, and accepts new ones.</summary>
+    public void CutOffSessions() => DropPackets(SO_ATTACH_FILTER, listener: false);
+
+    /// <summary>Ignores new connections, as with a full listen queue, and serves the existing ones.</summary>
+    public void CutOffListener() => DropPackets(SO_ATTACH_FILTER, sessions: false);
+
+    public void Return()
+    {
+        // Linux refuses to detach a filter from a socket that has none.
+        DropPackets(SO_ATTACH_FILTER);
+        DropPackets(SO_DETACH_FILTER);
+    }
 
     private const int SOL_SOCKET = 1;
     private const int SO_ATTACH_FILTER = 26;
@@ -105,12 +116,12 @@ internal sealed class Relay : IDisposable
 
     static Relay() => s_nothing[0] = 6;
 
-    private void DropPackets(int option)
+    private void DropPackets(int option, bool sessions = true, bool listener = true)
     {
         Span<nint> filter = [s_nothing.Length, Marshal.UnsafeAddrOfPinnedArrayElement(s_nothing, 0)];
         lock (_open)
         {
-            foreach (Socket socket in _open.Select(static c => c.Client).Append(_listener.Server))
+            foreach (Socket socket in _open.Where(_ => sessions).Select(static c => c.Client).Concat(listener ? [_listener.Server] : []))
                 socket.SetRawSocketOption(SOL_SOCKET, option, MemoryMarshal.AsBytes(filter));
         }
     }
