@@ -20,8 +20,11 @@ public class FailoverModelTests
     [Theory]
     [InlineData(Three, "CATCHING_UP")]
     [InlineData(Three, "DETACHING")]
+    [LongData(Three, "CONDITIONS")]
+    [LongData(Three, "FAILSAFE_SCREENING")]
     [LongData(Three, "FENCING")]
     [LongData(Three, "SCREENING")]
+    [LongData(Three, "SUPERSEDING")]
     [LongData(Three, "WITHDRAWAL")]
     [LongData(Five, "CATCHING_UP")]
     public async Task A_commit_is_lost_without_a_safeguard(string bounds, string safeguard) =>

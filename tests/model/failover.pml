@@ -1,10 +1,14 @@
 /*
- * A model of synchronous replication and promotion: hapostgres_synchronous.py, hapostgres_promotion.py and hapostgres_voters.py.
+ * A model of synchronous replication, the early release and promotion: hapostgres_synchronous.py, release.py, hapostgres_promotion.py
+ * and hapostgres_voters.py.
  *
  * The model follows one commit, which any primary can write at any time. A member's position is its timeline and whether it has that
  * commit. Any step can be delayed without limit, and the lock can expire at any time. That covers lag, partitions, frozen processes and
  * hosts that stay down. The leader can want any replicas and one or two copies, which covers both modes and every change between them.
  * Any standby can take the lock, so the result does not depend on Patroni's own comparison.
+ *
+ * A vote for the early release does not change what a replica receives, and a false alarm can occur at any time. The votes therefore need
+ * no state: the lock can be released at any time, and any number of times. The former leader keeps running, and may never notice.
  *
  * -DN sets the number of members. -DCLAIMS, -DCHANGES and -DWIPES limit the promotions, the changes of the wanted replicas and the lost
  * disks. -DATTEMPTS also limits how often a standby takes the lock. Each -DWITHOUT_... removes one safeguard.
@@ -23,6 +27,8 @@ mtype = { Standby, Comparing, Claimed, Primary, Joined, Configured, Marked, Caug
 byte lock = 0, leader = 0, voters = ALL - 1, copies = (N - 1) / 2;
 /* Whether the lock and the voters are unchanged since the holder of the lock read them. */
 bool is_current;
+/* The former leaders whose lease is valid and whose watch is stalled. Each still sees its lock, and these voters. */
+byte stale, seen[N], seen_copies[N];
 
 mtype state[N] = Standby;
 byte timeline[N], source[N];
@@ -56,8 +62,24 @@ inline invalidate() {
 
 #define record(names, count) voters = ((count) > 0 -> (names) : 0); copies = (count)
 
+inline refresh(m) { stale = stale & ~BIT(m); seen[m] = 0; seen_copies[m] = 0 }
+
+/* Selects the replicas for which commits are to wait. */
+inline want() {
+    select(set : 0 .. ALL); set = set & ~BIT(me);
+    /* The first leader's replicas are interchangeable, so its first change needs only one set of each size. */
+    if :: changes == 0 && claims == 0 -> set = BIT(COUNT(set) + 1) - 2 :: else fi;
+    if :: count = MIN(1, COUNT(set)) :: count = MIN(2, COUNT(set)) fi
+}
+
+/* A stale view has no effect after the last change. Discarding it reduces the number of states. */
+inline begin_change() {
+    changes++; state[me] = Joined; wanted[me] = set; wanted_copies[me] = count;
+    if :: changes == CHANGES -> d_step { for (set : 0 .. N - 1) { refresh(set) }; skip } :: else fi
+}
+
 inline stop(m) {
-    state[m] = Standby; awaited[m] = 0; awaited_copies[m] = 0; wanted[m] = 0; wanted_copies[m] = 0;
+    state[m] = Standby; awaited[m] = 0; awaited_copies[m] = 0; wanted[m] = 0; wanted_copies[m] = 0; refresh(m);
     if :: writer == m -> writer = NONE; confirmed = 0 :: else fi;
     if :: lock == m -> invalidate() :: else fi
 }
@@ -90,6 +112,12 @@ byte attempts;
 #define MAY_FOLLOW    (lock == leader || !IS_PRIMARY(lock))
 #endif
 
+#ifdef WITHOUT_SUPERSEDING
+#define MAY_LEAD      true
+#else
+#define MAY_LEAD      (leader == me)
+#endif
+
 /* The search ends where no assertion can fail: the commit will never be acknowledged, or it was and no promotion is left. */
 proctype Member(byte me) provided ((is_acknowledged -> claims < CLAIMS : writer != NONE || !holders)) {
     byte set, count;
@@ -97,13 +125,22 @@ end:
     do
     /* Failures. The connection of a lost disk's server ends before a new copy is made. */
     :: d_step { state[me] != Standby -> stop(me) }
-    :: d_step { lock == me -> invalidate(); lock = NONE }
     :: d_step { state[me] == Standby && leader != me && wipes < WIPES ->
             wipes++; holders = holders & ~BIT(me); confirmed = confirmed & ~BIT(me); timeline[me] = 0; source[me] = NONE;
 #ifndef WITHOUT_WITHDRAWAL
             if :: IN(me, voters) -> record(voters & ~BIT(me), copies - 1) :: else fi;
             invalidate()
 #endif
+        }
+
+    /* The early release. An expired lease is the case in which the former leader makes no use of its stale view. */
+    :: d_step { lock == me ->
+            invalidate(); lock = NONE;
+            if
+            :: leader == me && state[me] != Standby && changes < CHANGES ->
+                stale = stale | BIT(me); seen[me] = voters; seen_copies[me] = copies
+            :: else
+            fi
         }
 
     /* The commit. An empty synchronous_standby_names acknowledges it immediately. */
@@ -116,6 +153,11 @@ end:
     /* Replication. Only the primary that holds the lock causes a rewind. */
     :: d_step { state[me] == Standby && lock != NONE && lock != me && source[me] != lock && MAY_FOLLOW -> source[me] = lock }
     :: d_step { state[me] == Standby && source[me] != NONE && source[me] != lock -> source[me] = NONE }
+    /* While the lock is free, a replica follows a primary whose POST /failsafe it has accepted, unless that primary is superseded. */
+#ifdef WITHOUT_FAILSAFE_SCREENING
+    :: d_step { state[me] == Standby && lock == NONE && IS_PRIMARY(0) && source[me] != 0 -> source[me] = 0 }
+#endif
+    :: d_step { state[me] == Standby && lock == NONE && IS_PRIMARY(leader) && source[me] != leader -> source[me] = leader }
     :: d_step { state[me] == Standby && source[me] != NONE && HAS(source[me]) && !HAS(me) && timeline[me] == commit_timeline ->
             holders = holders | BIT(me);
             if :: writer == source[me] -> confirmed = confirmed | BIT(me) :: else fi
@@ -129,15 +171,26 @@ end:
             fi
         }
 
+    /* A running primary takes a free lock without a comparison, even if it has not yet seen its successor. */
+    :: d_step { IS_PRIMARY(me) && lock == NONE -> lock = me; refresh(me) }
+
     /* The leader's two writes of the voters */
-    :: d_step { IS_PRIMARY(me) && lock == NONE -> lock = me }
-    :: atomic { IS_PRIMARY(me) && lock == me && leader == me && changes < CHANGES ->
-            select(set : 0 .. ALL); set = set & ~BIT(me);
-            /* The first leader's replicas are interchangeable, so its first change needs only one set of each size. */
-            if :: changes == 0 && claims == 0 -> set = BIT(COUNT(set) + 1) - 2 :: else fi;
-            if :: count = MIN(1, COUNT(set)) :: count = MIN(2, COUNT(set)) fi;
-            changes++; invalidate(); is_current = true; state[me] = Joined; wanted[me] = set; wanted_copies[me] = count;
+    :: atomic { IS_PRIMARY(me) && lock == me && MAY_LEAD && changes < CHANGES ->
+            want(); invalidate(); is_current = true; leader = me;
             record(voters | set, MIN(copies, count));
+            begin_change(); set = 0; count = 0
+        }
+    /* A former leader skips the first write if the voters that it sees already hold for the wanted replicas. Otherwise, the write fails. */
+    :: atomic { IS_PRIMARY(me) && IN(me, stale) ->
+            want();
+            if
+            :: seen_copies[me] == 0 || !(set & ~seen[me]) && count >= seen_copies[me] -> begin_change()
+#ifdef WITHOUT_CONDITIONS
+            :: else -> invalidate(); leader = me; record(seen[me] | set, MIN(seen_copies[me], count)); begin_change()
+#else
+            :: else
+#endif
+            fi;
             set = 0; count = 0
         }
     :: d_step { state[me] == Joined ->
