@@ -1,46 +1,62 @@
+using System.Text.RegularExpressions;
 using static HAPostgres.Images.Tests.MemberContainers;
 
 namespace HAPostgres.Images.Tests;
 
 /// <summary>
-/// One etcd and three members in their own containers, with the images' entrypoints and the rendered configuration. They share the
-/// loopback interface of an idle container, which also mounts every volume. Members are numbered from 1.
+/// One etcd and three members, each on its own host, with the images' entrypoints and the rendered configuration. Members and their hosts
+/// are numbered from 1. The idle container of etcd's host mounts every volume.
 /// </summary>
-internal sealed class ElectionCluster(MemberContainers containers, string idle) : IAsyncDisposable
+internal sealed class ElectionCluster(MemberContainers containers, HostNetwork network, ElectionCluster.Setup setup) : IAsyncDisposable
 {
+    public const int EtcdHost = 0;
+
+    private static readonly string[] s_smallServer = ["loop_wait: 1", "shared_buffers: \"32MB\"", "archive_command: \"true\""];
+
+    /// <summary>With this default, a test can freeze or kill the leader and then decide when its lock ends.</summary>
+    private static readonly Setup s_leaseDecides = new(["hapostgres_silence: 0"]);
+
     private readonly Dictionary<int, string> _members = [];
+
+    /// <param name="Settings">Lines that replace those with the same key in the dynamic configuration.</param>
+    /// <param name="Python">Runs in each Patroni before it starts.</param>
+    public sealed record Setup(string[] Settings, string Python = "");
+
+    public HostNetwork Network => network;
+
+    public string Domain => containers.Topology.Domain;
 
     public string Etcd { get; private set; } = "";
 
     public string this[int member] => _members[member];
 
     /// <summary>Starts etcd.</summary>
-    public static async Task<ElectionCluster> Open()
+    public static async Task<ElectionCluster> Open(Setup? setup = null)
     {
         MemberContainers containers = await Prepare(Example.Compile("""{ "name": "orders", "hosts": ["node1", "node2", "node3"] }"""));
         string domain = containers.Topology.Domain;
         int[] members = [1, 2, 3];
-        string idle = await containers.Start([
-            "--network=none",
-            $"--add-host=etcd-node1.{domain}:127.0.0.1",
-            $"--add-host=etcd.{domain}:127.0.0.1",
-            .. members.Select(n => $"--add-host=patroni-node{n}.{domain}:127.0.0.1{n}"),
-            .. members.SelectMany(n => containers.Volume($"{n}", $"/volumes/{n}")),
-            .. containers.Volume("etcd", "/volumes/etcd"),
-            "--entrypoint=sleep",
-            PatroniImage,
-            "infinity",
-        ]);
-        ElectionCluster cluster = new(containers, idle);
+        HostNetwork network = new(containers);
+        string[] names =
+        [
+            $"--add-host=etcd-node1.{domain}:{network.Address(EtcdHost)}",
+            $"--add-host=etcd.{domain}:{network.Address(EtcdHost)}",
+            .. members.Select(n => $"--add-host=patroni-node{n}.{domain}:{network.Address(n)}"),
+        ];
+        string[] volumes = ["etcd", .. members.Select(static n => $"{n}")];
+        await network.Add(EtcdHost, [.. names, .. volumes.SelectMany(name => containers.Volume(name, $"/volumes/{name}"))]);
+        foreach (int n in members)
+            await network.Add(n, names);
+        ElectionCluster cluster = new(containers, network, setup ?? s_leaseDecides);
         await cluster.StartEtcd();
         return cluster;
     }
 
     /// <summary>Starts etcd and all members, and creates the table kept.</summary>
     /// <returns>The leader and the replicas.</returns>
-    public static async Task<(ElectionCluster Cluster, int Leader, int First, int Second)> Up()
+    public static async Task<(ElectionCluster Cluster, int Leader, int First, int Second)> Up(Setup? setup = null)
     {
-        ElectionCluster cluster = await Open();
+        ElectionCluster cluster = await Open(setup);
         await cluster.Start(1, 2, 3);
         int leader = await cluster.UntilHealthy();
         await Until(cluster.Etcd, "both replicas are recorded", "entrypoint etcdctl get /service/orders/sync | grep ',patroni-node'");
@@ -51,7 +67,13 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
     public async Task StartEtcd(params string[] options)
     {
         string[] volume = containers.Volume("etcd", "/var/lib/etcd");
-        Etcd = await containers.Start([$"--network=container:{idle}", .. containers.EtcdEnvironment(), .. options, .. volume, EtcdImage]);
+        Etcd = await containers.Start([
+            $"--network=container:{network[EtcdHost]}",
+            .. containers.EtcdEnvironment(),
+            .. options,
+            .. volume,
+            EtcdImage,
+        ]);
         await Until(Etcd, "etcd answers", "entrypoint etcdctl endpoint health");
     }
 
@@ -60,20 +82,18 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
     public async Task Start(params int[] members)
     {
         ClusterTopology topology = containers.Topology;
-        string bootstrap = Example
-            .Text("patroni/bootstrap.yml", topology)
-            .Replace("loop_wait: ", "loop_wait: 1 #", StringComparison.Ordinal)
-            .Replace("shared_buffers: ", "shared_buffers: \"32MB\" #", StringComparison.Ordinal)
-            .Replace("archive_command: ", "archive_command: \"true\" #", StringComparison.Ordinal);
+        string bootstrap = Example.Text("patroni/bootstrap.yml", topology);
+        foreach (string line in s_smallServer.Concat(setup.Settings))
+            bootstrap = Regex.Replace(bootstrap, $"(?<= ){line.Split(':')[0]}: .*", line);
         foreach (int n in members)
             _members[n] = await containers.Start([
-                $"--network=container:{idle}",
+                $"--network=container:{network[n]}",
                 "--init",
                 .. containers.Mount("/etc/patroni/10-bootstrap.yml", bootstrap),
                 .. containers.Mount("/etc/patroni/20-member.yml", Example.Text($"patroni/members/node{n}.yml", topology)),
                 .. containers.Mount("/etc/hapostgres/post-bootstrap.sql", Example.Text("patroni/post-bootstrap.sql", topology)),
-                $"--env=PATRONI_RESTAPI_LISTEN=127.0.0.1{n}:8008",
-                $"--env=PATRONI_POSTGRESQL_LISTEN=127.0.0.1{n}:5432",
+                .. containers.Mount("/test/sitecustomize.py", setup.Python),
+                "--env=PYTHONPATH=/test",
                 .. containers.Volume($"{n}", "/var/lib/postgresql"),
                 PatroniImage,
             ]);
@@ -90,7 +110,7 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
     public async Task Snapshot(string volume, string container)
     {
         await ToolImage.Docker("pause", container);
-        await Ask(idle, $"cp --archive /volumes/{volume} /tmp/{volume}");
+        await Ask(network[EtcdHost], $"cp --archive /volumes/{volume} /tmp/{volume}");
         await ToolImage.Docker("unpause", container);
     }
 
@@ -98,7 +118,7 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
     public Task Restore(string volume, bool asDiskImage = true)
     {
         string script = $"set -e; cd /volumes/{volume}; find . -mindepth 1 -delete; cp --archive /tmp/{volume}/. .";
-        return Ask(idle, asDiskImage ? $"{script}; rm -f member/identity" : script);
+        return Ask(network[EtcdHost], asDiskImage ? $"{script}; rm -f member/identity" : script);
     }
 
     public Task<string> Sql(int member, string statement) => Ask(this[member], Psql(statement));

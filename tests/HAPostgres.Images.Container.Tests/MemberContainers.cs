@@ -23,6 +23,7 @@ internal sealed class MemberContainers : IAsyncDisposable
     private readonly ClusterTopology _topology;
 
     private string _etcd = "";
+    private string? _network;
 
     private MemberContainers(ClusterTopology topology) =>
         _topology = topology with { Etcd = topology.Etcd with { Members = EquatableArray.Of(topology.Etcd.Members[0]) } };
@@ -196,6 +197,8 @@ internal sealed class MemberContainers : IAsyncDisposable
             await ToolImage.Docker("rm", "--force", "--volumes", container);
         foreach (string volume in _volumes)
             await ToolImage.Docker("volume", "rm", volume);
+        if (_network is not null)
+            await ToolImage.Docker("network", "rm", _network);
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -221,6 +224,13 @@ internal sealed class MemberContainers : IAsyncDisposable
         string volume = $"{_run}-{name}";
         _volumes.Add(volume);
         return ["--volume", $"{volume}:{target}"];
+    }
+
+    /// <summary>Creates an internal network, and returns its name.</summary>
+    public async Task<string> Network(string subnet)
+    {
+        await Succeeded("network", "create", "--internal", $"--subnet={subnet}", _run);
+        return _network = _run;
     }
 
     private void WriteFiles()
