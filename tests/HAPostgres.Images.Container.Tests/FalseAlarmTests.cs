@@ -139,7 +139,7 @@ public class FalseAlarmTests
     }
 
     /// <summary>Ends the leader's connections to the replicas, as wal_sender_timeout would.</summary>
-    private static Task Disconnect(ReleaseScenario scenario, int leader, params int[] replicas) =>
+    private static Task<string> Disconnect(ReleaseScenario scenario, int leader, params int[] replicas) =>
         scenario.Cluster.Sql(
             leader,
             $"SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE application_name ~ '[{string.Concat(replicas)}]'"
