@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using HAPostgres.Cluster;
 using HAPostgres.Faults.Histories;
 using HAPostgres.Faults.Results;
@@ -17,8 +16,8 @@ internal sealed class RunClients : IAsyncDisposable
     /// <summary>A new connection costs a PostgreSQL of the lab some 30 ms of its processor.</summary>
     private static readonly TimeSpan s_new = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentQueue<(Port Port, MeasuringWriter Writer)> _writers = [];
-    private readonly ConcurrentQueue<MeasuringWriter> _inside = [];
+    private readonly List<(Port Port, MeasuringWriter Writer)> _writers = [];
+    private readonly List<MeasuringWriter> _inside = [];
     private readonly List<ListClient> _transactions = [];
     private ListClient? _replicaTransactions;
     private StatementClient? _reader;
@@ -53,13 +52,16 @@ internal sealed class RunClients : IAsyncDisposable
             await ListClient.PrepareAsync(cluster.ConnectionString(primary));
             foreach (int number in (int[])[pool, primary, pool, primary])
                 clients._transactions.Add(ListClient.OfLeader(cluster.ConnectionString(number, hosts), clients._transactions.Count + 1));
-            await Task.WhenAll([
-                StartWriterAsync(Port.Pool, pool, new(s_open)),
-                StartWriterAsync(Port.Primary, primary, new(s_open)),
-                StartWriterAsync(Port.NewPool, pool, new(s_new, KeepsConnection: false)),
-                StartWriterAsync(Port.NewPrimary, primary, new(s_new, KeepsConnection: false)),
-                .. suffers.SelectMany(host => (Task[])[StartInsideAsync(host, pool), StartInsideAsync(host, primary)]),
-            ]);
+            // Concurrent logins would exceed their timeouts under the workload.
+            await StartWriterAsync(Port.Pool, pool, new(s_open));
+            await StartWriterAsync(Port.Primary, primary, new(s_open));
+            await StartWriterAsync(Port.NewPool, pool, new(s_new, KeepsConnection: false));
+            await StartWriterAsync(Port.NewPrimary, primary, new(s_new, KeepsConnection: false));
+            foreach (string host in suffers)
+            {
+                await StartInsideAsync(host, pool);
+                await StartInsideAsync(host, primary);
+            }
             clients._firstTimeline = clients.Writes().Max(static a => a.Timeline);
             int replicas = cluster.Topology.HAProxy.ReplicasPort;
             clients._reader = StatementClient.Start(cluster.ConnectionString(replicas, measured), new(s_open), Read);
@@ -77,14 +79,14 @@ internal sealed class RunClients : IAsyncDisposable
         }
 
         async Task StartWriterAsync(Port port, int number, ClientOptions options) =>
-            clients._writers.Enqueue(
+            clients._writers.Add(
                 (port, await MeasuringWriter.Start(cluster.ConnectionString(number, measured), TableOf(port), options))
             );
 
         async Task StartInsideAsync(string host, int number)
         {
             string own = cluster.ConnectionString(number, host) + Keepalive;
-            clients._inside.Enqueue(
+            clients._inside.Add(
                 await MeasuringWriter.Start(own, $"inside_{host}_{number}", new(s_open, Namespace: lab.NetworkOf(host)))
             );
         }
