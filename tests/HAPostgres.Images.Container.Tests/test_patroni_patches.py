@@ -237,8 +237,9 @@ class Patches(unittest.TestCase):
         self.assertEqual(['bal', 'abl', 'lab'], [order(name) for name in ('b', 'member without etcd', 'l')])
 
     def test_17_lost_host_repeats_an_election_sooner(self) -> None:
-        def pause(now, is_unlocked):
+        def pause(now, is_unlocked, action=None):
             node = MagicMock()
+            node._async_executor.scheduled_action = action
             node.cluster.leader, node.dcs.ttl = None, 20
             node.is_paused.return_value, node.cluster.is_unlocked.return_value = False, is_unlocked
             with patch('time.monotonic', return_value=now):
@@ -246,3 +247,4 @@ class Patches(unittest.TestCase):
             return node.dcs.watch.call_args.args[1]
 
         self.assertEqual([5, 0.5, 0.5, 5], [pause(1, False), pause(2, True), pause(21, True), pause(23, True)])
+        self.assertEqual([5, 0.5], [pause(24, False, 'restart'), pause(25, False, hapostgres_handover.CRASH_RECOVERY)])

@@ -6,8 +6,10 @@ namespace HAPostgres.Faults.Running;
 /// <summary>What the members have not archived: a queue that never becomes empty again fills the disk.</summary>
 internal static class ArchiveQueue
 {
-    /// <summary>After three failures in a row PostgreSQL waits for a minute before it archives again.</summary>
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(2);
+
+    /// <summary>After three failures in a row, the archiver sleeps for a minute unless it receives a signal.</summary>
+    private static readonly string s_wakeArchiver = $"pid={Scene.Process("^postgres: .*archiver")}; [[ -z $pid ]] || kill -HUP $pid";
 
     private const string Count = "find /var/lib/postgresql/data/pg_wal/archive_status -name '*.ready' | wc -l";
 
@@ -29,6 +31,7 @@ internal static class ArchiveQueue
                     );
                     break;
                 }
+                await scene.InPatroni(host, s_wakeArchiver);
                 await Task.Delay(500, cancel);
             }
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using HAPostgres.Cluster;
 using HAPostgres.Faults.Histories;
 using HAPostgres.Faults.Results;
@@ -16,7 +17,7 @@ internal sealed class RunClients : IAsyncDisposable
     /// <summary>A new connection costs a PostgreSQL of the lab some 30 ms of its processor.</summary>
     private static readonly TimeSpan s_new = TimeSpan.FromMilliseconds(500);
 
-    private readonly List<(Port Port, MeasuringWriter Writer)> _writers = [];
+    private readonly ConcurrentQueue<(Port Port, MeasuringWriter Writer)> _writers = [];
     private readonly List<MeasuringWriter> _inside = [];
     private readonly List<ListClient> _transactions = [];
     private ListClient? _replicaTransactions;
@@ -52,16 +53,12 @@ internal sealed class RunClients : IAsyncDisposable
             await ListClient.PrepareAsync(cluster.ConnectionString(primary));
             foreach (int number in (int[])[pool, primary, pool, primary])
                 clients._transactions.Add(ListClient.OfLeader(cluster.ConnectionString(number, hosts), clients._transactions.Count + 1));
-            // Concurrent logins would exceed their timeouts under the workload.
-            await StartWriterAsync(Port.Pool, pool, new(s_open));
-            await StartWriterAsync(Port.Primary, primary, new(s_open));
-            await StartWriterAsync(Port.NewPool, pool, new(s_new, KeepsConnection: false));
-            await StartWriterAsync(Port.NewPrimary, primary, new(s_new, KeepsConnection: false));
-            foreach (string host in suffers)
-            {
-                await StartInsideAsync(host, pool);
-                await StartInsideAsync(host, primary);
-            }
+            // The two slow writers start beside the others. More concurrent logins would exceed their timeouts on a busy machine.
+            await Task.WhenAll(
+                StartWriterAsync(Port.NewPool, pool, new(s_new, KeepsConnection: false)),
+                StartWriterAsync(Port.NewPrimary, primary, new(s_new, KeepsConnection: false)),
+                StartOpenWritersAsync()
+            );
             clients._firstTimeline = clients.Writes().Max(static a => a.Timeline);
             int replicas = cluster.Topology.HAProxy.ReplicasPort;
             clients._reader = StatementClient.Start(cluster.ConnectionString(replicas, measured), new(s_open), Read);
@@ -78,8 +75,19 @@ internal sealed class RunClients : IAsyncDisposable
             throw;
         }
 
+        async Task StartOpenWritersAsync()
+        {
+            await StartWriterAsync(Port.Pool, pool, new(s_open));
+            await StartWriterAsync(Port.Primary, primary, new(s_open));
+            foreach (string host in suffers)
+            {
+                await StartInsideAsync(host, pool);
+                await StartInsideAsync(host, primary);
+            }
+        }
+
         async Task StartWriterAsync(Port port, int number, ClientOptions options) =>
-            clients._writers.Add(
+            clients._writers.Enqueue(
                 (port, await MeasuringWriter.Start(cluster.ConnectionString(number, measured), TableOf(port), options))
             );
 

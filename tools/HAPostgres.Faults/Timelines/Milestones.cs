@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace HAPostgres.Faults.Timelines;
 
-/// <summary>Finds the phases of a leader change in the logs. All patterns are messages of the upstream programs.</summary>
+/// <summary>Finds the phases of a leader change in the logs.</summary>
 internal static class Milestones
 {
     public const string FirstWrite = "A write is acknowledged";
@@ -14,7 +14,7 @@ internal static class Milestones
         ("A member's container starts", "patroni", Regex.Escape(LogLine.ContainerStarted)),
         ("The leader begins to shut down", "patroni", "received fast shutdown request"),
         ("Patroni finds PostgreSQL stopped", "patroni", "Postgresql is not running"),
-        ("The lock is released", "patroni", "Leader key released"),
+        ("The lock is released", "patroni", "Leader key released|election: released the lock"),
         ("A member begins its promotion", "patroni", "promoted self to leader"),
         ("PostgreSQL is writable", "patroni", "database system is ready to accept connections"),
         ("A replica is synchronous", "patroni", "is now a candidate for quorum synchronous standby"),

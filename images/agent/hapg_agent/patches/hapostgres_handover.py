@@ -18,8 +18,9 @@ CHECKPOINT_SECONDS = 5
 LOCK_POLL = 0.02
 # Seconds between two loops while the cluster has no leader.
 ELECTION_POLL = 0.5
+CRASH_RECOVERY = 'doing crash recovery in a single user mode'
 
-_unlocked_since: float | None = None
+_leaderless_since: float | None = None
 
 
 def shut_down(patroni):
@@ -74,14 +75,16 @@ def patience(ha, member):
 def until_next_loop(ha: Any, seconds: float) -> float:
     """Shortens Patroni's pause for the first seconds without a leader. Its watch of etcd can miss the next leader while it reconnects.
 
-    The election is also repeated sooner, if it has failed because a member was still starting.
+    If all hosts start, the members become ready one after the other. An election is then repeated sooner, and a leader in crash recovery
+    notices sooner that a replica can take over.
     """
-    global _unlocked_since
-    if not ha.cluster or not ha.cluster.is_unlocked() or ha.is_paused():
-        _unlocked_since = None
+    global _leaderless_since
+    is_recovering = ha._async_executor.scheduled_action == CRASH_RECOVERY and ha.is_leader()
+    if not ha.cluster or ha.is_paused() or not (ha.cluster.is_unlocked() or is_recovering):
+        _leaderless_since = None
         return seconds
-    _unlocked_since = _unlocked_since or time.monotonic()
-    return min(seconds, ELECTION_POLL) if time.monotonic() < _unlocked_since + ha.dcs.ttl else seconds
+    _leaderless_since = _leaderless_since or time.monotonic()
+    return min(seconds, ELECTION_POLL) if time.monotonic() < _leaderless_since + ha.dcs.ttl else seconds
 
 
 def state_of_silent(patroni):
