@@ -70,6 +70,35 @@ public class FollowLeaderTests
             """
         );
 
+    /// <summary>A lock delays the first two lookups, so that both connections for lookups exist when the leader freezes.</summary>
+    [Fact]
+    public Task Password_lookups_on_a_frozen_leader_do_not_block_the_logins_after_the_failover() =>
+        Run(
+            """
+            admin() { PGPASSWORD=postgres psql -XAtq "host=127.0.0.2 user=postgres" "$@"; }
+            lookups() {
+              PGPASSWORD=pgbouncer psql -XAtq "host=127.0.0.1 port=6432 user=pgbouncer dbname=pgbouncer sslmode=require" -c 'SHOW SERVERS' |
+                grep -c '|pgbouncer|postgres|.*|active|'
+            }
+            are_waiting() { (($(lookups) == 2)); }
+            open_both() {
+              admin -c 'BEGIN; LOCK pg_shadow; SELECT pg_sleep(1)' >/dev/null & local pids=($!)
+              sleep 0.3
+              for client in 1 2; do ask >/dev/null & pids+=($!); done
+              wait "${pids[@]}"
+              (($(admin -c "SELECT count(*) FROM pg_stat_activity WHERE usename = 'pgbouncer'") == 2))
+            }
+            within open_both || die "the pooler has no second connection for lookups"
+
+            pkill -STOP -P "$(head -n 1 /tmp/a/postmaster.pid)"
+            for client in 1 2; do ask >/dev/null & done
+            within are_waiting || die "the lookups did not start"
+            leads b
+            PGCONNECT_TIMEOUT=5 within answers 127.0.0.3 || die "no login succeeds"
+            echo done
+            """
+        );
+
     /// <summary>A frozen leader: its sessions end, clients wait for the next one, and none is refused for what was before.</summary>
     [LongFact]
     public Task Sessions_of_a_frozen_leader_end_and_clients_wait_for_the_next_one() =>

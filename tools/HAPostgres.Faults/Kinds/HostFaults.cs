@@ -39,7 +39,10 @@ internal static class HostFaults
         Cut(15),
         Cut(25),
         Cut(90),
-        s_power,
+        s_power with
+        {
+            HasTimeline = true,
+        },
         s_cut with
         {
             Name = "host-cut-etcd-leader",
