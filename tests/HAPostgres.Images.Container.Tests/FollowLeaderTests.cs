@@ -70,29 +70,18 @@ public class FollowLeaderTests
             """
         );
 
-    /// <summary>A lock delays the first two lookups, so that both connections for lookups exist when the leader freezes.</summary>
+    /// <summary>The pooler has two connections for lookups. Each is opened, frozen, and then used for a login.</summary>
     [Fact]
     public Task Password_lookups_on_a_frozen_leader_do_not_block_the_logins_after_the_failover() =>
         Run(
             """
-            admin() { PGPASSWORD=postgres psql -XAtq "host=127.0.0.2 user=postgres" "$@"; }
-            lookups() {
-              PGPASSWORD=pgbouncer psql -XAtq "host=127.0.0.1 port=6432 user=pgbouncer dbname=pgbouncer sslmode=require" -c 'SHOW SERVERS' |
-                grep -c '|pgbouncer|postgres|.*|active|'
-            }
-            are_waiting() { (($(lookups) == 2)); }
-            open_both() {
-              admin -c 'BEGIN; LOCK pg_shadow; SELECT pg_sleep(1)' >/dev/null & local pids=($!)
-              sleep 0.3
-              for client in 1 2; do ask >/dev/null & pids+=($!); done
-              wait "${pids[@]}"
-              (($(admin -c "SELECT count(*) FROM pg_stat_activity WHERE usename = 'pgbouncer'") == 2))
-            }
-            within open_both || die "the pooler has no second connection for lookups"
-
-            pkill -STOP -P "$(head -n 1 /tmp/a/postmaster.pid)"
-            for client in 1 2; do ask >/dev/null & done
-            within are_waiting || die "the lookups did not start"
+            backends="SELECT pid FROM pg_stat_activity WHERE usename = 'pgbouncer'"
+            for connection in 1 2; do
+              PGCONNECT_TIMEOUT=5 ask >/dev/null
+              kill -STOP $(PGPASSWORD=postgres psql -XAtq "host=127.0.0.2 user=postgres" -c "$backends") || die "no connection for lookups"
+              ask >/dev/null &
+              sleep 0.5
+            done
             leads b
             PGCONNECT_TIMEOUT=5 within answers 127.0.0.3 || die "no login succeeds"
             echo done
