@@ -13,6 +13,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
     private const int MostFaults = 1000;
     private const string HandWrittenOption = "--hand-written";
     private const string CompareOption = "--compare";
+    private const string ResumeOption = "--resume";
     private const string ReleaseOption = "--release";
     private const string EtcdHostPortOption = "--etcd-host-port";
     private const string TransactionPoolingOption = "--transaction-pooling";
@@ -38,6 +39,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
 
     /// <summary>Whether the runs alternate between HAPostgres and the baseline.</summary>
     public bool Compare { get; private init; }
+
+    /// <summary>Whether the stored runs count toward <see cref="Runs"/>, so that an interrupted comparison continues.</summary>
+    public bool Resume { get; private init; }
 
     /// <summary>The commit of an earlier release that a comparison also measures.</summary>
     public string? Release { get; private init; }
@@ -102,7 +106,13 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                     return Wrong($"{ReleaseOption} must be the hash of a commit, such as ff90a361, not '{release}'");
             }
             else if (
-                argument is CompareOption or HandWrittenOption or EtcdHostPortOption or TransactionPoolingOption or DuringRotationOption
+                argument
+                is CompareOption
+                    or ResumeOption
+                    or HandWrittenOption
+                    or EtcdHostPortOption
+                    or TransactionPoolingOption
+                    or DuringRotationOption
             )
             {
                 continue;
@@ -112,7 +122,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                 return Wrong(
                     $"unknown option '{argument}'. Options: --runs N, --version 15|17|18, --random SEED, --minutes N, --faults N, "
                         + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {DuringRotationOption}, {HandWrittenOption}, "
-                        + $"{CompareOption}, {ReleaseOption} COMMIT, --list and --page"
+                        + $"{CompareOption}, {ResumeOption}, {ReleaseOption} COMMIT, --list and --page"
                 );
             }
             else if (!known.Contains(argument))
@@ -129,10 +139,11 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             }
         }
         bool compare = args.Contains(CompareOption);
-        if (compare && args.FirstOrDefault(static a => a is ['-', ..] and not (CompareOption or ReleaseOption or "--runs")) is { } other)
+        string? other = args.FirstOrDefault(static a => a is ['-', ..] and not (CompareOption or ResumeOption or ReleaseOption or "--runs"));
+        if (compare && other is not null)
             return Wrong($"{CompareOption} cannot be combined with {other}");
-        if (release is not null && !compare)
-            return Wrong($"{ReleaseOption} requires {CompareOption}");
+        if (!compare && args.FirstOrDefault(static a => a is ReleaseOption or ResumeOption) is { } dependent)
+            return Wrong($"{dependent} requires {CompareOption}");
         if (compare)
             known = Results.ReliabilitySummary.MainFaults;
         int version = numbers.GetValueOrDefault("--version", 17);
@@ -159,6 +170,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
         return new(faults is [] ? known : faults, numbers.GetValueOrDefault("--runs", 1), version, handWritten)
         {
             Compare = compare,
+            Resume = args.Contains(ResumeOption),
             Release = release,
             Seed = seed,
             Minutes = numbers.GetValueOrDefault("--minutes", 10),

@@ -20,6 +20,8 @@ internal sealed class ResultsFile
 
     private ResultsFile(List<FaultResult> results) => _results = results;
 
+    public IReadOnlyList<FaultResult> Results => _results;
+
     public static string JsonPath { get; } = Path.Combine(Repository.Root, "benchmarks", "results", "reliability.json");
 
     public static string PagePath { get; } = Path.Combine(Repository.Root, "benchmarks", "results", "reliability.md");

@@ -12,8 +12,14 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
     /// <returns>0 if every run was conclusive and passed, or else 1.</returns>
     public async Task<int> RunAsync(Arguments arguments, CancellationToken cancel)
     {
+        if (arguments.Resume)
+            Resume(arguments);
+        Dictionary<string, int> due = [];
         foreach (Arguments deployment in arguments.Deployments())
         {
+            int runs = due[deployment.Stack] = due.GetValueOrDefault(deployment.Stack) + deployment.Runs;
+            if (deployment.Faults.All(fault => _results.GetValueOrDefault((fault, deployment.Stack))?.Runs.Count >= runs))
+                continue;
             await Console.Out.WriteLineAsync($"Deploying {deployment.Stack}", cancel);
             await using RunningCluster running = await RunningCluster.DeployAsync(deployment, cancel);
             if (deployment.DuringRotation)
@@ -21,7 +27,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
             if (deployment.Seed is int first)
                 await RunSeriesAsync(running.Cluster, deployment, first, cancel);
             else
-                await RunFaultsAsync(running.Cluster, deployment, arguments.Runs, cancel);
+                await RunFaultsAsync(running.Cluster, deployment, runs, arguments.Runs, cancel);
             if (deployment.DuringRotation)
                 await HalfRotation.EndAsync(running.Cluster);
         }
@@ -34,6 +40,15 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         foreach (string problem in problems)
             await Console.Error.WriteLineAsync($"faults.sh: {problem}", cancel);
         return problems is [] ? 0 : 1;
+    }
+
+    private void Resume(Arguments arguments)
+    {
+        foreach (FaultResult result in file.Results.Where(r => r.Version == arguments.Version && arguments.Faults.Contains(r.Fault)))
+        {
+            if (result is { TransactionPooling: false, DuringRotation: false })
+                _results[(result.Fault, result.Stack)] = result;
+        }
     }
 
     private async Task RunSeriesAsync(FaultCluster cluster, Arguments arguments, int firstSeed, CancellationToken cancel)
@@ -51,15 +66,16 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         }
     }
 
+    /// <param name="runs">The number of runs that each fault has at the end of this deployment.</param>
     /// <param name="allRuns">The number of runs of each fault on all deployments of this stack.</param>
-    private async Task RunFaultsAsync(FaultCluster cluster, Arguments arguments, int allRuns, CancellationToken cancel)
+    private async Task RunFaultsAsync(FaultCluster cluster, Arguments arguments, int runs, int allRuns, CancellationToken cancel)
     {
         RecoveryEstimate estimate = RecoveryEstimate.Of(cluster.Topology);
         foreach (Fault fault in FaultCatalogue.All.Where(f => arguments.Faults.Contains(f.Name)))
         {
             FaultResult result = _results.GetValueOrDefault((fault.Name, arguments.Stack))
                 ?? FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions);
-            for (int i = 0; i < arguments.Runs; i++)
+            while (result.Runs.Count < runs)
             {
                 RunResult run = await new FaultRun(cluster, fault, FaultTiming.Phase(result.Runs.Count, allRuns)).RunAsync(cancel);
                 result = Store(result with { Runs = [.. result.Runs, run] }, arguments);
