@@ -101,6 +101,7 @@ public class ArgumentsTests
     [InlineData("--runs must be an integer from 1 to 100, not ''", "--runs")]
     [InlineData("--compare cannot be combined with --version", "--compare", "--version", "18")]
     [InlineData("--release requires --compare", "--release", "ff90a361")]
+    [InlineData("--resume requires --compare", "--resume")]
     [InlineData("--release must be the hash of a commit, such as ff90a361, not 'main'", "--compare", "--release", "main")]
     [InlineData("not '16'", "--version", "16")]
     [InlineData("--random must be an integer seed from 0 to 2147483547, not 'x'", "--random", "x")]

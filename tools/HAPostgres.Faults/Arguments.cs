@@ -139,7 +139,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             }
         }
         bool compare = args.Contains(CompareOption);
-        string? other = args.FirstOrDefault(static a => a is ['-', ..] and not (CompareOption or ResumeOption or ReleaseOption or "--runs"));
+        string? other = args.FirstOrDefault(static a =>
+            a is ['-', ..] and not (CompareOption or ResumeOption or ReleaseOption or "--runs")
+        );
         if (compare && other is not null)
             return Wrong($"{CompareOption} cannot be combined with {other}");
         if (!compare && args.FirstOrDefault(static a => a is ReleaseOption or ResumeOption) is { } dependent)

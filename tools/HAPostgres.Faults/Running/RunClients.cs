@@ -94,9 +94,7 @@ internal sealed class RunClients : IAsyncDisposable
         async Task StartInsideAsync(string host, int number)
         {
             string own = cluster.ConnectionString(number, host) + Keepalive;
-            clients._inside.Add(
-                await MeasuringWriter.Start(own, $"inside_{host}_{number}", new(s_open, Namespace: lab.NetworkOf(host)))
-            );
+            clients._inside.Add(await MeasuringWriter.Start(own, $"inside_{host}_{number}", new(s_open, Namespace: lab.NetworkOf(host))));
         }
     }
 
