@@ -104,24 +104,6 @@ public class HandoverTests
             expected
         );
 
-    [Theory]
-    [InlineData("the former leader", "one", "1 2")]
-    [InlineData("another member", "two", "2 2")]
-    public Task A_candidate_for_leader_waits_less_for_the_former_one(string what, string asked, string expected) =>
-        Prints(
-            what,
-            $$"""
-            import types, urllib3
-            one, two = (types.SimpleNamespace(name=name) for name in ('one', 'two'))
-            cluster = types.SimpleNamespace(is_unlocked=lambda: True, get_member=lambda name, fallback_to_leader: None)
-            ha = types.SimpleNamespace(old_cluster=types.SimpleNamespace(leader=one), cluster=cluster)
-            limit = hapostgres_handover.patience(ha, {{asked}})
-            limits = limit if isinstance(limit, urllib3.Timeout) else urllib3.Timeout.from_float(limit)
-            print(limits.connect_timeout, limits.read_timeout)
-            """,
-            expected
-        );
-
     private static async Task Prints(string what, string program, string expected)
     {
         (int code, string output) = await ToolImage.Run(

@@ -74,15 +74,16 @@ class Patches(unittest.TestCase):
         sleep.assert_called_once_with(hapostgres_handover.LOCK_POLL)
 
     def test_04_handover_waits_briefly_only_for_a_former_leader_whose_lock_was_released_early(self) -> None:
-        def connect_timeout(released_lock):
+        def connect_timeout(released_lock, other=None):
             node = MagicMock()
             node.old_cluster.leader.version, node.dcs.client_path = '7', str
             node.dcs._client._kv_cache = {encode(RELEASED): {'value': encode(released_lock)}} if released_lock else {}
-            ha.Ha.fetch_node_status(node, node.old_cluster.leader)
+            ha.Ha.fetch_node_status(node, other or node.old_cluster.leader)
             timeout = node.patroni.request.call_args.kwargs['timeout']
             return getattr(timeout, 'connect_timeout', timeout)
 
         self.assertEqual([0.05, 1, 1], [connect_timeout(lock) for lock in ('7', '3', None)])
+        self.assertEqual(2, connect_timeout('7', other=MagicMock()))
 
     def test_04_handover_restarts_a_former_leader_early_only_if_commits_need_it(self) -> None:
         def pauses(*states):

@@ -74,7 +74,7 @@ public class ElectionModelTests
                 }
                 revisions = {'create_revision': 1, 'mod_revision': 1}
                 kvs = [{'key': encode(f'/p/{k}'), 'value': encode(v), **revisions} for k, v in values.items() if v is not None]
-                found = record.Record(lambda *_, **__: {'header': {'raft_term': TERM}, 'kvs': kvs}, 'p')
+                found = record.Record(lambda *_, **__: {'header': {'raft_term': TERM, 'revision': 1}, 'kvs': kvs}, 'p')
                 jobs.open_record = lambda *_: found
                 lost = real_read(types.SimpleNamespace(members=MEMBERS), [], '')['lost']
                 return ' '.join([str(lost), *(str(found.is_confirmed(name)) for name in MEMBERS), text(found.verdict(MEMBERS))])
