@@ -14,7 +14,7 @@ internal sealed class PoolerSettings(ClusterTopology topology)
     /// </summary>
     public string[] Users =>
         [
-            $"{topology.PgBouncer.AuthUser} = {Lookups}",
+            Invariant($"{topology.PgBouncer.AuthUser} = {Size(PoolerLimits.Lookups)} max_user_connections={PoolerLimits.Lookups}"),
             .. from role in topology.Postgres.Roles
             where role.HasPassword
             where
@@ -35,14 +35,6 @@ internal sealed class PoolerSettings(ClusterTopology topology)
         ];
 
     public int MaxUserConnections => _limits.OfAnyRole;
-
-    /// <summary>
-    /// The admin console cannot end a password lookup. Without the timeout, lookups on a lost leader would occupy all of these connections
-    /// and block every login after the failover.
-    /// </summary>
-    private string Lookups =>
-        Invariant($"{Size(PoolerLimits.Lookups)} max_user_connections={PoolerLimits.Lookups} ")
-        + Invariant($"query_timeout={topology.PgBouncer.ServerConnectTimeout.Seconds}");
 
     private IEnumerable<string> Of(RoleTopology role)
     {

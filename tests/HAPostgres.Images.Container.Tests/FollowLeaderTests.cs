@@ -55,10 +55,24 @@ public class FollowLeaderTests
             server.name = name
             threading.Thread(target=server.serve_forever).start()
         END
+        # No member has passed a check yet.
+        ask >/tmp/first.log &
+        first=$!
+        sleep 0.5
         python3 /tmp/patroni.py &
         within answers 127.0.0.2 || die "the pooler does not lead to the leader: $(ask)"
 
         """;
+
+    [Fact]
+    public Task A_client_of_a_new_pooler_waits_for_the_first_leader() =>
+        Run(
+            """
+            wait "$first"
+            [[ $(</tmp/first.log) == 127.0.0.2 ]] || die "the first client was rejected"
+            echo done
+            """
+        );
 
     [Fact]
     public Task The_pooler_follows_a_new_leader_while_the_former_one_still_passes_its_check() =>

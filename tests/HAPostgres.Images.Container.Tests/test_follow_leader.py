@@ -113,6 +113,7 @@ class Failure(unittest.TestCase):
             server = socketserver.ThreadingUnixStreamServer(getattr(module, name), handler)
             threading.Thread(target=server.serve_forever, daemon=True).start()
         follow_leader.HOSTS, follow_leader.HOLD = os.path.join(folder, 'hosts'), os.path.join(folder, 'hold')
+        open(follow_leader.HOSTS, 'w').close()
         follow_leader.HEARTBEAT = os.path.join(folder, 'heartbeat')
         said = io.StringIO()
         with contextlib.redirect_stderr(said):

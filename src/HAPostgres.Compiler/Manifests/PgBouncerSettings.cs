@@ -128,7 +128,7 @@ internal sealed class PgBouncerSettings
     public Duration ServerLifetime { get; set; }
 
     [Setting(
-        "The timeout for connecting to PostgreSQL, and for a password lookup. PgBouncer's default of 15s would increase failover time.",
+        "The timeout for connecting to PostgreSQL. PgBouncer's default of 15s would increase failover time.",
         Default = "3s",
         Min = "1s",
         Max = "5min"

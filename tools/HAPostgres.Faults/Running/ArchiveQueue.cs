@@ -31,7 +31,7 @@ internal static class ArchiveQueue
                     );
                     break;
                 }
-                await scene.InPatroni(host, s_wakeArchiver);
+                await scene.DockerOn(host, "exec", await scene.PatroniNow(host), "bash", "-c", s_wakeArchiver);
                 await Task.Delay(500, cancel);
             }
         }

@@ -21,6 +21,8 @@ from hapg_agent.pooler.import_route import ImportRoute, Route
 
 STATE = '/run/hapg/state.sock'
 HOSTS = '/run/pgbouncer/hosts'
+# The entrypoint writes this address to the hosts file.
+NO_LEADER = '127.0.0.1 '
 HOLD = '/run/pgbouncer/hold'
 # The health check reads its modification time.
 HEARTBEAT = '/run/pgbouncer/follow-leader.alive'
@@ -176,13 +178,19 @@ def say(text: str) -> None:
     service.log('follow-leader', text)
 
 
+def has_had_leader() -> bool:
+    """A new pooler is paused until it has a leader. After a restart of only this process, the pooler keeps its sessions."""
+    with open(HOSTS, encoding='ascii') as file:
+        return not file.read().startswith(NO_LEADER)
+
+
 def main(name: str, import_name: str = '') -> None:
     pooler = Pooler(name, import_name)
     imports = ImportRoute(import_name)
     if import_name:
         imports.start()
     leader: Optional[Leader] = None
-    done = True
+    done = has_had_leader()
     trouble = ''
     while True:
         try:

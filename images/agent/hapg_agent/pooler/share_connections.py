@@ -47,6 +47,7 @@ class Configuration:
                 key, value = line.split('=', 1)
                 section[key.strip()] = value.strip()
         self.settings = sections['pgbouncer']
+        self.lookups = sections.get('users', {}).get(PGBOUNCER, '')
         self.users = {
             name: dict(pair.split('=') for pair in value.split()) for name, value in sections.get('users', {}).items() if name != PGBOUNCER
         }
@@ -67,6 +68,7 @@ class Limits(NamedTuple):
     caps: dict[str, int]
     close_idle: bool = False
     suspend_minimum: bool = False
+    end_lookups: bool = False
 
 
 def write(configuration: Configuration, limits: Limits, names: list[str]) -> None:
@@ -78,6 +80,9 @@ def write(configuration: Configuration, limits: Limits, names: list[str]) -> Non
     if limits.close_idle:
         lines.append(f'server_idle_timeout = {INTERVAL}')
     lines.append('[users]')
+    if limits.end_lookups:
+        # This is the shortest timeout that a role can have.
+        lines.append(f'{PGBOUNCER} = {configuration.lookups} query_timeout=1')
     for name in filter(can_be_listed, names):
         settings = configuration.users.get(name, {}) | {'max_user_connections': str(limits.roles.get(name, 1))}
         if cap := limits.caps.get(name):
@@ -89,9 +94,9 @@ def write(configuration: Configuration, limits: Limits, names: list[str]) -> Non
     os.replace(file.name, LIMITED)
 
 
-def read_roles(console: Session, configuration: Configuration) -> list[Role]:
+def read_roles(console: Session, configuration: Configuration, rows: list[dict[str, str]]) -> list[Role]:
     pools: dict[str, list[Pool]] = {}
-    for row in console.run('SHOW POOLS'):
+    for row in rows:
         if row['database'] != PGBOUNCER:
             held = sum(int(value) for column, value in row.items() if column.startswith('sv_'))
             idle = int(row['sv_idle']) + int(row['sv_used'])
@@ -99,6 +104,13 @@ def read_roles(console: Session, configuration: Configuration) -> list[Role]:
             pools.setdefault(row['user'], []).append(pool)
     limits = {row['name']: int(row['max_user_connections']) for row in console.run('SHOW USERS') if row['name'] != PGBOUNCER}
     return [Role(name, configuration.ceiling(name), limit, pools.get(name, [])) for name, limit in limits.items()]
+
+
+def has_outdated_lookup(console: Session, pools: list[dict[str, str]]) -> bool:
+    """Whether a login waits for a password lookup on a former leader. KILL_CLIENT cannot end a client that has not logged in."""
+    return any(row['user'] == PGBOUNCER and int(row['sv_active']) for row in pools) and any(
+        (row['user'], row['state'], row['close_needed']) == (PGBOUNCER, 'active', '1') for row in console.run('SHOW SERVERS')
+    )
 
 
 def shrink(console: Session, role: Role, cap: int) -> None:
@@ -149,7 +161,8 @@ class Governor:
         self.capped_at = self.shortage_at = float('-inf')
 
     def step(self, console: Session) -> None:
-        roles = read_roles(console, self.configuration)
+        pools = console.run('SHOW POOLS')
+        roles = read_roles(console, self.configuration, pools)
         decision = self.budget.decide(roles)
         now = time.monotonic()
         if decision.close_idle:
@@ -159,7 +172,8 @@ class Governor:
             listed = [role for role in roles if can_be_listed(role.name)]
             self.caps = {role.name: cap for role in listed if (cap := pool_cap(role, decision.limits[role.name]))}
             self.capped_at = now
-        limits = Limits(raised, self.caps, now - self.shortage_at < SETTLE, now - self.shortage_at < MINIMUM_SUSPENDED)
+        since = now - self.shortage_at
+        limits = Limits(raised, self.caps, since < SETTLE, since < MINIMUM_SUSPENDED, has_outdated_lookup(console, pools))
         if limits != self.applied:
             self.applied = None
             write(self.configuration, limits, [role.name for role in roles])
