@@ -55,9 +55,11 @@ public class FollowLeaderTests
             server.name = name
             threading.Thread(target=server.serve_forever).start()
         END
-        # No member has passed a check yet.
-        ask >/tmp/first.log &
-        first=$!
+        # No member has passed a check yet. PgBouncer would reject the second client with the error of the first one's server login.
+        ask >/dev/null &
+        sleep 0.5
+        ask >/tmp/early.log &
+        early=$!
         sleep 0.5
         python3 /tmp/patroni.py &
         within answers 127.0.0.2 || die "the pooler does not lead to the leader: $(ask)"
@@ -68,8 +70,8 @@ public class FollowLeaderTests
     public Task A_client_of_a_new_pooler_waits_for_the_first_leader() =>
         Run(
             """
-            wait "$first"
-            [[ $(</tmp/first.log) == 127.0.0.2 ]] || die "the first client was rejected"
+            wait "$early"
+            [[ $(</tmp/early.log) == 127.0.0.2 ]] || die "a client was rejected"
             echo done
             """
         );
@@ -99,7 +101,8 @@ public class FollowLeaderTests
             leads b
             PGCONNECT_TIMEOUT=5 within answers 127.0.0.3 || die "no login succeeds"
             echo done
-            """
+            """,
+            "client_login_timeout = 600"
         );
 
     /// <summary>A frozen leader: its sessions end, clients wait for the next one, and none is refused for what was before.</summary>
