@@ -139,7 +139,6 @@ ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     PATRONICTL_CONFIG_FILE=/etc/patroni \
     PATRONI_POSTGRESQL_BIN_PG_ISREADY=/usr/local/bin/replay-isready \
-    PATRONI_POSTGRESQL_BIN_POSTGRES=/usr/local/bin/nice-postgres \
     PYTHONDONTWRITEBYTECODE=1
 
 USER 999:999

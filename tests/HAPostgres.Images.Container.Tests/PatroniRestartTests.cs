@@ -5,17 +5,6 @@ public class PatroniRestartTests
 {
     private const string Postmaster = "head -n 1 /var/lib/postgresql/data/postmaster.pid";
 
-    [Fact]
-    public async Task PostgreSQL_has_a_lower_priority_than_Patroni()
-    {
-        await using MemberContainers containers = await MemberContainers.Open();
-        string leader = await containers.StartPatroni(0, "data", ports: 1);
-        await MemberContainers.UntilLeader(leader, ports: 1);
-
-        const string Priority = "cut -d ' ' -f 19 /proc/$(head -n 1 /var/lib/postgresql/data/postmaster.pid)/stat";
-        Assert.Equal(("19", "0"), (await MemberContainers.Ask(leader, Priority), await MemberContainers.Ask(leader, "nice")));
-    }
-
     /// <summary>Patroni's own session shows 0 for the keepalive, overrides the timeout, and does not list the custom parameter.</summary>
     [LongFact]
     public async Task A_replica_keeps_its_parameters_when_it_is_promoted_afterward()

@@ -10,8 +10,7 @@ export PGPASSWORD
 trap '(($? != 254)) || exec perl -e "sleep 5; exec @ARGV" bash "$0"' EXIT
 
 while :; do
-  # A backup must not have a higher priority than PostgreSQL. See nice-postgres.sh.
-  nice -n 19 pgbackrest server
+  pgbackrest server
   echo "pgbackrest-serve: the server exited with code $?; restarting it in 5 s" >&2
   sleep 5
 done

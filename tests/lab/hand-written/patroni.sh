@@ -2,7 +2,7 @@
 # The entrypoint of the baseline's members. It runs Patroni and pgBackRest's server, or the given command.
 set -euo pipefail
 
-unset PATRONI_POSTGRESQL_BIN_PG_ISREADY PATRONI_POSTGRESQL_BIN_POSTGRES
+unset PATRONI_POSTGRESQL_BIN_PG_ISREADY
 for user in superuser replication rewind restapi; do
   file=/run/secrets/${user}_password
   [[ ! -e $file ]] || export "PATRONI_${user^^}_PASSWORD=$(<"$file")"

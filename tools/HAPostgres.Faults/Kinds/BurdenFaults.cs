@@ -13,7 +13,7 @@ internal static class BurdenFaults
         {
             Name = "cpu-saturated",
             What = $"{Saturation.Sessions} busy sessions on the leader and busy processes on every host saturate the CPUs for 10 minutes",
-            Explanation = "PostgreSQL has a lower priority than Patroni and the election, so the leader keeps responding.",
+            Explanation = "All processes slow down, but the leader still responds within `leaderSilenceTimeout`.",
             Inject = Saturation.BeginAsync,
             Heal = Saturation.EndAsync,
             Hold = TimeSpan.FromMinutes(10),
