@@ -129,11 +129,9 @@ RUN chmod -R u=rwX,go=rX hapg_agent \
  && echo 'import hapostgres_keep_lock' >hapostgres_keep_lock.pth \
  && python3 -m compileall -q -f --invalidation-mode checked-hash "$PWD/hapostgres_keep_lock.py" "$PWD/hapg_agent"
 
-# Patroni starts PostgreSQL by way of multiprocessing and subprocess; this ends the build if the lock's descriptor does not get through both.
-RUN program="import multiprocessing, subprocess, sys; \
-process = multiprocessing.get_context('spawn').Process(target=subprocess.check_call, args=(['/usr/bin/test', '-d', '/proc/self/fd/9'],)); \
-process.start(); process.join(); sys.exit(process.exitcode)" \
- && HAPG_LOCK_DESCRIPTOR=9 python3 -c "$program" 9</var/lib/postgresql
+# The build fails if the lock's descriptor does not reach a process that is started like PostgreSQL.
+RUN program="from hapg_agent.patches import hapostgres_start; hapostgres_start.detach(['readlink', '/proc/self/fd/9'], {})" \
+ && test "$(HAPG_LOCK_DESCRIPTOR=9 python3 -B -c "$program" 9</var/lib/postgresql)" = /var/lib/postgresql
 
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

@@ -3,7 +3,8 @@ namespace HAPostgres.Images.Tests;
 public class DatabaseRestoreTests
 {
     [Theory]
-    [InlineData("test_database_contents.Contents test_database_behavior.Behavior", 17)]
+    [InlineData("test_database_contents.Contents", 17)]
+    [InlineData("test_database_behavior.Behavior", 17)]
     [LongData("test_database_privileges", 17)]
     [LongData("test_database_contents.Tenants test_database_behavior.Encodings test_database_recovery test_database_neighbors", 17)]
     [LongData("test_database_contents test_database_behavior.Behavior test_database_privileges", 15)]

@@ -18,6 +18,7 @@ from patroni import api, global_config, ha, thread_pool, utils
 from patroni.__main__ import Patroni
 from patroni.dcs import Member, RemoteMember, SyncState, etcd
 from patroni.postgresql.config import ConfigHandler
+from patroni.postgresql.postmaster import PostmasterProcess
 from patroni.postgresql.rewind import Rewind
 from patroni.postgresql.slots import SlotsHandler
 
@@ -249,3 +250,22 @@ class Patches(unittest.TestCase):
 
         self.assertEqual([5, 0.5, 0.5, 5], [pause(1, False), pause(2, True), pause(21, True), pause(23, True)])
         self.assertEqual([5, 0.5], [pause(24, False, 'restart'), pause(25, False, hapostgres_handover.CRASH_RECOVERY)])
+
+    def test_18_start(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        program = folder / 'post gres'
+        program.write_text('#!/bin/sh\nexec sleep 30\n')
+        program.chmod(0o700)
+        with patch('multiprocessing.get_context', side_effect=AssertionError('a second interpreter starts')):
+            postmaster = PostmasterProcess.start(str(program), str(folder), 'postgresql.conf', [])
+        self.addCleanup(postmaster.kill)
+        self.assertNotEqual(os.getpid(), postmaster.ppid())
+        self.assertNotEqual(os.getsid(0), os.getsid(postmaster.pid))
+
+    def test_18_start_is_noticed_sooner(self) -> None:
+        postgresql = MagicMock()
+        postgresql.cancellable.is_cancelled = False
+        postgresql.check_startup_state_changed.side_effect, postgresql.time_in_state.side_effect = [False, False, True], [1, 6]
+        with patch('time.sleep') as sleep:
+            patroni.postgresql.Postgresql.wait_for_startup(postgresql)
+        self.assertEqual([0.25, 1], [call.args[0] for call in sleep.call_args_list])

@@ -2,7 +2,7 @@ using HAPostgres.Cluster;
 
 namespace HAPostgres.Faults.Running;
 
-/// <summary>Keeps all CPUs busy with sessions on the leader and with processes on every host.</summary>
+/// <summary>Keeps all CPUs busy with network sessions on the leader and with processes on every host.</summary>
 internal static class Saturation
 {
     public const int Sessions = 64;
@@ -22,8 +22,10 @@ internal static class Saturation
             "bash",
             "-c",
             $"""
+            export PGPASSWORD=$(</run/secrets/superuser_password)
+            export PGSSLCERT=/run/secrets/internal-client.crt PGSSLKEY=/run/secrets/internal-client.key
             for _ in $(seq {Sessions}); do
-              psql -Xq -U postgres -c 'SET statement_timeout = 0' -c "DO 'BEGIN LOOP END LOOP; END'" &
+              psql -Xq -h 127.0.0.1 -U postgres -c 'SET statement_timeout = 0' -c "DO 'BEGIN LOOP END LOOP; END'" &
             done
             wait
             """

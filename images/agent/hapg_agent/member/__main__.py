@@ -6,11 +6,12 @@ import sys
 from pathlib import Path
 
 from hapg_agent.common import pgbackrest, service
-from hapg_agent.member import heartbeat, postmaster, rejoin
+from hapg_agent.member import busy_sessions, heartbeat, postmaster, rejoin
 
 
 def main(data: Path) -> None:
     service.keep_running('rejoin', lambda: rejoin.watch(data), rejoin.INTERVAL)
+    service.keep_running(busy_sessions.TASK, busy_sessions.watch, busy_sessions.INTERVAL)
     if pgbackrest.CONFIGURATION.exists():
         service.keep_running('heartbeat', lambda: heartbeat.write_always(data), 10)
     postmaster.main(str(data))
