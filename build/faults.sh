@@ -11,7 +11,7 @@
 #   build/faults.sh --hand-written [FAULT...] [--runs N=1]           measure the baseline: the same settings with unpatched programs
 #   build/faults.sh --compare [FAULT...] [--runs N=1]                alternate with the baseline; by default, run the main faults
 #                     [--release COMMIT]                           also alternate with an earlier release
-#                     [--resume]                                   keep the stored runs of an interrupted comparison
+#                     [--resume]                                   keep the stored runs that measured the same product
 #   build/faults.sh --list                                           list the faults
 #   build/faults.sh --page                                           regenerate the pages from the stored results
 #

@@ -27,7 +27,11 @@ public class BusySessionTests
               SELECT string_agg(DISTINCT application_name || '=' || split_part(pg_read_file('/proc/' || pid || '/stat'), ' ', 19), ' ')
               FROM pg_stat_activity WHERE application_name IN ('busy', 'idle', 'local')"
             """;
-        await MemberContainers.Until(leader, "only the busy sessions have a low priority", $"[[ $({Priorities}) == 'busy=19 idle=0 local=0' ]]");
+        await MemberContainers.Until(
+            leader,
+            "only the busy sessions have a low priority",
+            $"[[ $({Priorities}) == 'busy=19 idle=0 local=0' ]]"
+        );
         await MemberContainers.UntilLogged(leader, "busy-sessions: lowered the CPU priority");
     }
 }

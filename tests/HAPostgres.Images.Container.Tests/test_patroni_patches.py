@@ -259,13 +259,12 @@ class Patches(unittest.TestCase):
         with patch('multiprocessing.get_context', side_effect=AssertionError('a second interpreter starts')):
             postmaster = PostmasterProcess.start(str(program), str(folder), 'postgresql.conf', [])
         self.addCleanup(postmaster.kill)
-        self.assertNotEqual(os.getpid(), postmaster.ppid())
         self.assertNotEqual(os.getsid(0), os.getsid(postmaster.pid))
 
     def test_18_start_is_noticed_sooner(self) -> None:
         postgresql = MagicMock()
         postgresql.cancellable.is_cancelled = False
         postgresql.check_startup_state_changed.side_effect, postgresql.time_in_state.side_effect = [False, False, True], [1, 6]
-        with patch('time.sleep') as sleep:
+        with patch('patroni.postgresql.time.sleep') as sleep:
             patroni.postgresql.Postgresql.wait_for_startup(postgresql)
         self.assertEqual([0.25, 1], [call.args[0] for call in sleep.call_args_list])

@@ -18,4 +18,11 @@ internal sealed record Conditions(string Commit, int Cores, int MemoryGigabytes,
             $"{kernel[0]}.{kernel[1]}"
         );
     }
+
+    /// <summary>Whether both commits contain the same product. Uncommitted changes are unknown, so they count as a difference.</summary>
+    public async Task<bool> HasProductOfAsync(Conditions other)
+    {
+        string[] arguments = ["-C", Repository.Root, "diff", "--quiet", Commit, other.Commit, "--", "src", "images", "templates"];
+        return (await Shell.Run("git", arguments, TimeSpan.FromMinutes(1))).ExitCode == 0;
+    }
 }

@@ -13,7 +13,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
     public async Task<int> RunAsync(Arguments arguments, CancellationToken cancel)
     {
         if (arguments.Resume)
-            Resume(arguments);
+            await ResumeAsync(arguments);
         Dictionary<string, int> due = [];
         foreach (Arguments deployment in arguments.Deployments())
         {
@@ -42,11 +42,11 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         return problems is [] ? 0 : 1;
     }
 
-    private void Resume(Arguments arguments)
+    private async Task ResumeAsync(Arguments arguments)
     {
         foreach (FaultResult result in file.Results.Where(r => r.Version == arguments.Version && arguments.Faults.Contains(r.Fault)))
         {
-            if (result is { TransactionPooling: false, DuringRotation: false })
+            if (result is { TransactionPooling: false, DuringRotation: false } && await result.Conditions.HasProductOfAsync(conditions))
                 _results[(result.Fault, result.Stack)] = result;
         }
     }
