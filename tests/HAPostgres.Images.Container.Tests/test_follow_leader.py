@@ -82,6 +82,16 @@ class Logins(unittest.TestCase):
         self.assertEqual(1.1, held(lambda now: (now % 0.3 < 0.1, False)))
         self.assertEqual(1, held(lambda now: (False, False)))
 
+    def test_no_pool_is_used_while_a_login_that_it_needs_is_in_progress(self):
+        def pools(lookups, application):
+            states = ((('pgbouncer', 'postgres'), lookups), (('u', 'd'), application))
+            return [{'user': u, 'database': d, 'sv_login': int(s == 'login'), 'sv_idle': int(s == 'idle')} for (u, d), s in states]
+
+        steps = [pools('none', 'idle'), pools('login', 'none'), pools('idle', 'login'), pools('idle', 'idle')]
+        with mock.patch.object(follow_leader.threading, 'Thread') as thread:
+            follow_leader.log_in(mock.Mock(run=mock.Mock(side_effect=steps)))
+        self.assertEqual([('pgbouncer', 'postgres')], [call.kwargs['args'] for call in thread.call_args_list])
+
 
 class Proxy(socketserver.StreamRequestHandler):
     def handle(self):

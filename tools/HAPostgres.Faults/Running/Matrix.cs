@@ -18,7 +18,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         foreach (Arguments deployment in arguments.Deployments())
         {
             int runs = due[deployment.Stack] = due.GetValueOrDefault(deployment.Stack) + deployment.Runs;
-            if (deployment.Faults.All(fault => _results.GetValueOrDefault((fault, deployment.Stack))?.Runs.Count >= runs))
+            if (deployment.Faults.All(fault => Conclusive(_results.GetValueOrDefault((fault, deployment.Stack))) >= runs))
                 continue;
             await Console.Out.WriteLineAsync($"Deploying {deployment.Stack}", cancel);
             await using RunningCluster running = await RunningCluster.DeployAsync(deployment, cancel);
@@ -75,9 +75,10 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         {
             FaultResult result = _results.GetValueOrDefault((fault.Name, arguments.Stack))
                 ?? FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions);
-            while (result.Runs.Count < runs)
+            // One inconclusive run is repeated. It remains in the results, and fails the command.
+            for (int attempts = runs - Conclusive(result) + 1; attempts > 0 && Conclusive(result) < runs; attempts--)
             {
-                RunResult run = await new FaultRun(cluster, fault, FaultTiming.Phase(result.Runs.Count, allRuns)).RunAsync(cancel);
+                RunResult run = await new FaultRun(cluster, fault, FaultTiming.Phase(Conclusive(result), allRuns)).RunAsync(cancel);
                 result = Store(result with { Runs = [.. result.Runs, run] }, arguments);
                 await Console.Out.WriteLineAsync(RunLine.Of(fault, result.Runs.Count, run, DateTimeOffset.UtcNow - run.At), cancel);
                 if (run.NotJudged is null && Verdict.Of(result with { Runs = [run] }).Any())
@@ -90,6 +91,8 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
             }
         }
     }
+
+    private static int Conclusive(FaultResult? result) => result is null ? 0 : ReliabilityPage.Judged(result).Length;
 
     /// <summary>Writes the file after each run, so that an interruption loses no result.</summary>
     private FaultResult Store(FaultResult result, Arguments arguments)

@@ -36,6 +36,9 @@ PATIENCE = 1
 # Seconds for two slow logins in a row: of the role that looks up the others, and of one of those.
 LONGEST_HOLD = 6
 
+# The role and the database of the pool that looks up passwords.
+LOOKUPS = ('pgbouncer', 'postgres')
+
 # HAProxy's numbers: of a server that is not used, and of the result of its last check.
 DOWN = '0'
 FAILED, PASSED = '2', '3'
@@ -132,7 +135,8 @@ def log_in(console: Session) -> None:
         begun = under_way
         if not lacking or now > min(progress + PATIENCE, start + LONGEST_HOLD):
             return
-        for pool in lacking:
+        # PgBouncer rejects and logs every attempt while the pool's own login, or that for the password lookup, is in progress.
+        for pool in set() if LOOKUPS in under_way else lacking.keys() - under_way:
             if pool not in users or not users[pool].is_alive():
                 users[pool] = threading.Thread(target=use, args=pool, daemon=True)
                 users[pool].start()
