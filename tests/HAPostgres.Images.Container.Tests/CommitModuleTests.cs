@@ -106,6 +106,29 @@ public class CommitModuleTests
         );
     }
 
+    /// <summary>The comment makes the statement last longer than its timeout. Like Npgsql, psql sends the next one in any case.</summary>
+    [Theory]
+    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
+    public async Task A_canceled_BEGIN_ends_the_session_before_its_next_statement(int version)
+    {
+        (int code, string output) = await ToolImage.Run(
+            BackupContainer.Image(version),
+            Servers
+                + """
+                python3 -c "print('SET statement_timeout = 1; BEGIN /*', 'x ' * 10**7, '*/ READ WRITE')" >/tmp/begin.sql
+                psql -XAtq -c 'SET log_min_error_statement = panic' -f /tmp/begin.sql -c 'INSERT INTO t VALUES (1)' >/tmp/out 2>&1
+                echo "BEGIN: exit $?, $(grep -c 'canceling statement' /tmp/out) canceled, $(sql 'SELECT count(*) FROM t') rows"
+                psql -XAtq -c 'SET statement_timeout = 500' -c 'BEGIN; SELECT pg_sleep(600)' -c 'SELECT 1' >/tmp/out 2>&1
+                echo "later statement: exit $?"
+                """,
+            new Dictionary<string, string>(),
+            "--tmpfs",
+            "/tmp:size=1g,mode=1777"
+        );
+
+        Assert.Equal((0, "BEGIN: exit 2, 1 canceled, 0 rows\nlater statement: exit 1"), (code, output.Trim()));
+    }
+
     [LongTheory]
     [InlineData("", "hapostgres_commit")]
     [InlineData("""{ "allowCommitCancellation": true }""", "")]

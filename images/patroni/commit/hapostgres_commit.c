@@ -9,6 +9,9 @@
  * The wait still ends if synchronous_standby_names is cleared. It also ends if the backend is terminated; the client then gets a
  * connection error.
  *
+ * A canceled BEGIN ends the session. Npgsql sends the first statement of a transaction without waiting for the result of BEGIN, so that
+ * statement would otherwise commit by itself, although the application receives an error.
+ *
  * The parameter hapostgres_commit.waits shows whether commits wait for a synchronous standby. After synchronous_standby_names was empty,
  * they do so only when the checkpointer has processed the reload, which can be much later.
  */
@@ -21,6 +24,7 @@
 #include "miscadmin.h"
 #include "replication/walsender_private.h"
 #include "tcop/pquery.h"
+#include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "utils/guc.h"
 
@@ -29,6 +33,7 @@ PG_MODULE_MAGIC;
 void _PG_init(void);
 
 static ProcessUtility_hook_type next_process_utility;
+static emit_log_hook_type next_emit_log;
 static struct sigaction server_handler;
 static bool holding;
 static volatile sig_atomic_t cancel_requested;
@@ -111,6 +116,17 @@ static void process_utility(PlannedStmt *planned, const char *text, bool read_on
                                                                             environment, receiver, completion);
 }
 
+/* The cancellation can precede every hook for statements. In a message with several statements, the error skips the others. */
+static void emit_log(ErrorData *error)
+{
+    const char *text = debug_query_string;
+
+    if (error->sqlerrcode == ERRCODE_QUERY_CANCELED && text != NULL && pg_strncasecmp(text, "BEGIN", 5) == 0 && strchr(text, ';') == NULL)
+        raise(SIGTERM);
+    if (next_emit_log)
+        next_emit_log(error);
+}
+
 static const char *show_waits(void)
 {
     return WalSndCtl->sync_standbys_status & SYNC_STANDBY_DEFINED ? "on" : "off";
@@ -125,4 +141,6 @@ void _PG_init(void)
     RegisterXactCallback(on_transaction_event, NULL);
     next_process_utility = ProcessUtility_hook;
     ProcessUtility_hook = process_utility;
+    next_emit_log = emit_log_hook;
+    emit_log_hook = emit_log;
 }
