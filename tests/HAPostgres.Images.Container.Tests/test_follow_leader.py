@@ -88,9 +88,9 @@ class Logins(unittest.TestCase):
             return [{'user': u, 'database': d, 'sv_login': int(s == 'login'), 'sv_idle': int(s == 'idle')} for (u, d), s in states]
 
         steps = [pools('none', 'idle'), pools('login', 'none'), pools('idle', 'login'), pools('idle', 'idle')]
-        with mock.patch.object(follow_leader.threading, 'Thread') as thread:
+        with mock.patch.object(follow_leader, 'threading') as threads:
             follow_leader.log_in(mock.Mock(run=mock.Mock(side_effect=steps)))
-        self.assertEqual([('pgbouncer', 'postgres')], [call.kwargs['args'] for call in thread.call_args_list])
+        self.assertEqual([('pgbouncer', 'postgres')], [call.kwargs['args'] for call in threads.Thread.call_args_list])
 
 
 class Proxy(socketserver.StreamRequestHandler):
