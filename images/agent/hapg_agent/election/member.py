@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from hapg_agent.common import etcd, history, patroni, tls
-from hapg_agent.common.system import TIME_SCALE, Failure, Json
+from hapg_agent.common.system import TIME_SCALE, Failure, Json, describe
 from hapg_agent.election.comparison import Verdict
 from hapg_agent.election.record import DECISION, ELECTION, MEMBERS, REPORTS, UNVERIFIED, Record
 from hapg_agent.election.witness import FILE, Witness
@@ -225,7 +225,8 @@ class Member:
         facts = {name: getattr(witness, name) for name in ('count', 'before', 'unverified', 'diverged')}
         try:
             record.attest(self.name, facts | {'confirmed': confirmed})
-        except OSError:
+        except OSError as error:
+            self.log(f'could not update the witness in etcd: {describe(error)}')
             witness.count = count
         self.save(witness)
 

@@ -44,7 +44,9 @@ class Succession:
             if self.latest and record.requested_at < self.latest.record.requested_at:
                 return release
             self.latest, held = release, pulse.lock
-            if (leader := pulse.leader) and leader.lock != record.lock and int(leader.lock) <= record.revision:
+            is_replaced = (leader := pulse.leader) and leader.lock != record.lock and int(leader.lock) <= record.revision
+            # A member that has just taken the lock can receive the reply to its own request.
+            if is_replaced or record.leader == self.member.name:
                 pulse.leader = None
             if record.leader != self.member.name:
                 pulse.lock = None
