@@ -1,10 +1,13 @@
 """The conditions of an early release of the lock."""
 import json
 import unittest
+from types import SimpleNamespace
 
 from hapg_agent.common import etcd
+from hapg_agent.election.pulse import Leader
 from hapg_agent.election.record import Record
 from hapg_agent.election.release import Release
+from hapg_agent.election.succession import Succession
 
 PREFIX, LOCK = '/service/orders/', '7'
 CONFIGURATION = {'ttl': 20, 'synchronous_mode': 'quorum', 'hapostgres_silence': 2000}
@@ -15,10 +18,8 @@ KEYS = {
 }
 
 
-def transactions(changes):
-    """Returns what a replica sends to an etcd with these changes to KEYS. None removes a key."""
-    sent = []
-
+def read(changes, sent):
+    """Returns the record of an etcd with these changes to KEYS. None removes a key. The list receives the transactions."""
     def call(method, **request):
         if method == 'kv/txn':
             sent.append(request)
@@ -29,7 +30,12 @@ def transactions(changes):
         ]
         return {'header': {'raft_term': 2, 'revision': 9}, 'kvs': entries, 'ID': '1'}
 
-    Release(Record(call, PREFIX)).carry_out()
+    return Record(call, PREFIX)
+
+
+def transactions(changes):
+    sent = []
+    Release(read(changes, sent)).carry_out()
     return sent
 
 
@@ -75,6 +81,17 @@ class Conditions(unittest.TestCase):
         ):
             with self.subTest(changes):
                 self.assertEqual(1, len(transactions(changes)))
+
+    def test_only_a_replica_watches_the_leader(self):
+        def watches(name):
+            member = SimpleNamespace(name=name, settings={'postgresql': {'listen': '127.0.0.1:0'}})
+            succession = Succession(member)
+            self.addCleanup(succession.pulse.socket.close)
+            succession.pulse.leader = Leader(LOCK, '127.0.0.1', 0)
+            succession.observe(read({}, []))
+            return succession.pulse.leader is not None
+
+        self.assertEqual([True, False], [watches('a'), watches('l')])
 
 
 unittest.main()
