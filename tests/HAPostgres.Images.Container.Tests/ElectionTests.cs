@@ -19,6 +19,9 @@ public class ElectionTests
     [Fact]
     public Task The_lock_is_released_early_only_if_every_condition_holds() => Run("test_release.py", 17);
 
+    [Fact]
+    public Task Writes_succeed_after_etcd_has_closed_a_connection() => Run("test_etcd_connection.py", 17);
+
     private static async Task Run(string file, int version)
     {
         string tests = File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests", file));

@@ -75,6 +75,9 @@ class Connection:
     def call(self, method: str, **request: object) -> Json:
         """A write goes to the etcd member that answered the last read."""
         if self.current and self.current.sock:
+            # After a broken pipe, Python leaves the error in this thread's OpenSSL queue, and all later reads fail (python/cpython#148594).
+            # A new TLS object empties the queue. The connection's own object does not, because another thread has created it.
+            self.context.wrap_bio(ssl.MemoryBIO(), ssl.MemoryBIO())
             try:
                 return exchange(self.current, method, request)
             except OSError:
