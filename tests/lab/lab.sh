@@ -354,6 +354,7 @@ up() {
   mkdir -p "$state" "$data"
   echo "$count" >"$state/count"
   echo "$suite" >"$state/suite"
+  weigh_containers "$count"
   add_bridge
   start_dns
   for host in $(hosts); do
@@ -370,6 +371,13 @@ up() {
   trap - EXIT INT TERM
   ((${#images[@]} == 0)) || load "${images[@]}"
   status
+}
+
+# With cgroup v1, all containers together would have the weight of one process. The engines and the clients would then starve them.
+weigh_containers() { # NUMBER-OF-HOSTS
+  [[ -e /sys/fs/cgroup/cpu/cpu.shares ]] || return 0
+  mkdir -p "/sys/fs/cgroup/cpu$cgroup"
+  echo $((2048 * $1)) >"/sys/fs/cgroup/cpu$cgroup/cpu.shares"
 }
 
 remove_cgroups() {
