@@ -20,7 +20,7 @@ public class ElectionTests
     public Task The_lock_is_released_early_only_if_every_condition_holds() => Run("test_release.py", 17);
 
     [Fact]
-    public Task Writes_succeed_after_etcd_has_closed_a_connection() => Run("test_etcd_connection.py", 17);
+    public Task Writes_to_etcd_succeed_after_a_broken_pipe() => Run("test_etcd_connection.py", 17);
 
     private static async Task Run(string file, int version)
     {

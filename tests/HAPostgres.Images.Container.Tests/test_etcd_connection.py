@@ -1,4 +1,4 @@
-"""The election's lasting connection to etcd, against a TLS server that closes it."""
+"""The election's persistent connection to etcd, with a real TLS server."""
 import http.server
 import os
 import socket
