@@ -71,6 +71,7 @@ internal sealed record RecordKeys
         return new(lost, HasConfiguration ? configuration : "", waiting, [.. Comparison.Eligible(Reports)], candidate, obstacles, diverged)
         {
             Unexamined = [.. obstacles.Keys.Except(Reports.Keys)],
+            Verified = [.. Witnesses.Keys.Where(m => !Witnesses[m].Unverified)],
         };
     }
 }

@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Tests;
 /// <summary>A symptom gets a cause only if that cause can explain it.</summary>
 public class CauseReachTests
 {
-    private const string Removed = "could not receive data from WAL stream: ERROR:  requested WAL segment 01 has already been removed";
+    private const string Removed = "FATAL:  could not receive data from WAL stream: ERROR:  WAL segment 01 has already been removed";
 
     [Fact]
     public void A_container_that_was_killed_on_another_host_does_not_get_the_repair_of_a_replica() =>
@@ -29,7 +29,7 @@ public class CauseReachTests
         Run(static async cluster =>
         {
             Break(cluster, "patroni-b", Removed);
-            Break(cluster, "patroni-c", "could not connect to the primary server: FATAL:  no pg_hba.conf entry for replication connection");
+            Break(cluster, "patroni-c", "FATAL:  could not connect to the primary server: FATAL:  no pg_hba.conf entry for replication");
 
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
 
@@ -97,11 +97,15 @@ public class CauseReachTests
             await test(cluster);
         });
 
-    private static void Break(InMemoryCluster cluster, string member, string error)
+    /// <summary>Keeps the member from streaming, and adds the lines to its log.</summary>
+    internal static void Break(InMemoryCluster cluster, string member, params string[] lines)
     {
         cluster.Patroni.Broken.Add(member);
         string task = cluster.Swarm.RunningTasks($"orders_{member}")[0];
-        cluster.Swarm.Log($"orders_{member}", $"2027-01-01T00:00:00Z com.docker.swarm.task.id={task} FATAL:  {error}");
+        cluster.Swarm.Log(
+            $"orders_{member}",
+            string.Concat(lines.Select(l => $"2027-01-01T00:00:00Z com.docker.swarm.task.id={task} {l}\n"))
+        );
     }
 
     /// <summary>The cause of the finding that the member does not stream.</summary>

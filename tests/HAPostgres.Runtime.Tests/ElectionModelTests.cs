@@ -58,6 +58,7 @@ public class ElectionModelTests
                     ' ',
                     [
                         keys.Read(s_members, "").Lost,
+                        .. keys.Read(s_members, "").Verified.Order(),
                         .. s_members.Select(m => keys.IsConfirmed(m, Term, s_members)).Cast<object>(),
                         Text(keys.Verdict(s_members)),
                     ]
@@ -76,8 +77,9 @@ public class ElectionModelTests
                 kvs = [{'key': encode(f'/p/{k}'), 'value': encode(v), **revisions} for k, v in values.items() if v is not None]
                 found = record.Record(lambda *_, **__: {'header': {'raft_term': TERM, 'revision': 1}, 'kvs': kvs}, 'p')
                 jobs.open_record = lambda *_: found
-                lost = real_read(types.SimpleNamespace(members=MEMBERS), [], '')['lost']
-                return ' '.join([str(lost), *(str(found.is_confirmed(name)) for name in MEMBERS), text(found.verdict(MEMBERS))])
+                result = real_read(types.SimpleNamespace(members=MEMBERS), [], '')
+                confirmed = (str(found.is_confirmed(name)) for name in MEMBERS)
+                return ' '.join([str(result['lost']), *sorted(result['verified']), *confirmed, text(found.verdict(MEMBERS))])
             """
         );
 
@@ -100,7 +102,7 @@ public class ElectionModelTests
                     .Where(_ => !Chance(4))
                     .ToImmutableDictionary(
                         static m => m,
-                        _ => new Witness(Diverged: Chance(3) ? "why" : "", Term: Chance(3) ? Term : 1, Confirmed: Chance(3))
+                        _ => new Witness(0, Chance(3), Diverged: Chance(3) ? "why" : "", Term: Chance(3) ? Term : 1, Confirmed: Chance(3))
                     ),
             };
     }

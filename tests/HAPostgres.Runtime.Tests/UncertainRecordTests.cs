@@ -9,6 +9,7 @@ namespace HAPostgres.Runtime.Tests;
 public class UncertainRecordTests
 {
     private const string Reason = "it has commits after the leader left timeline 1";
+    private const string Fork = "LOG:  new timeline 2 forked off current database system timeline 1 before current recovery point 0/50000";
 
     [Fact]
     public void A_forced_quorum_does_not_revive_an_outdated_leader() =>
@@ -60,7 +61,7 @@ public class UncertainRecordTests
 
     /// <summary>The image of an earlier release starts such a member, so only its log shows the divergence.</summary>
     [Theory]
-    [InlineData("LOG:  new timeline 2 forked off current database system timeline 1 before current recovery point 0/5000000")]
+    [InlineData(Fork)]
     [InlineData("FATAL:  requested timeline 3 is not a child of this server's history")]
     [InlineData("FATAL:  could not receive data from WAL stream: ERROR:  requested starting point 0/6 is ahead of the WAL flush position")]
     [InlineData("rejoin: this replica's WAL is not part of the leader's history, so the leader may lack its data")]
@@ -68,15 +69,33 @@ public class UncertainRecordTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.Patroni.Broken.Add("patroni-b");
-            string task = $"com.docker.swarm.task.id={cluster.Swarm.RunningTasks("orders_patroni-b")[0]}";
-            cluster.Swarm.Log("orders_patroni-b", $"2026-01-01T00:00:00Z {task} {line}\n");
+            cluster.Record.HasEarlierImage = true;
+            cluster.Record.Keys = cluster.Record.Keys with { Witnesses = [] };
+            CauseReachTests.Break(cluster, "patroni-b", line);
             cluster.Swarm.SetState("c", "down");
 
             JsonElement first = (await cluster.RunAsync(DoctorCommand.Definition)).Json[0];
 
             Assert.Equal(("replica-data", true), (first.GetProperty("id").GetString(), first.GetProperty("needsPerson").GetBoolean()));
             Assert.StartsWith("To keep them, copy", $"{first.GetProperty("remedy")}", StringComparison.Ordinal);
+        });
+
+    [Theory]
+    [InlineData(Fork)]
+    [InlineData("FATAL:  requested starting point 0/B000000 on timeline 1 is not in this server's history")]
+    [InlineData("rejoin: this replica's WAL is not part of the leader's history, so the leader may lack its data", Fork)]
+    [InlineData("FATAL:  requested starting point 0/6 is ahead of the WAL flush position", "INFO: running pg_rewind from patroni-a")]
+    public void A_rewind_after_an_ordinary_failover_endangers_no_commits(params string[] log) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Hosts.DiskUse["b"] = 100;
+            CauseReachTests.Break(cluster, "patroni-b", log);
+
+            CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
+
+            Assert.Equal("disk-space", answer.Json[0].GetProperty("id").GetString());
+            Assert.DoesNotContain("may have commits", answer.Said, StringComparison.Ordinal);
         });
 
     [Fact]

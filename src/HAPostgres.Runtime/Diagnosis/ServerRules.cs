@@ -29,16 +29,18 @@ internal sealed class ServerRules(ClusterTopology manifest, ClusterState state) 
             string effect = isReplica ? "the replica does not stream" : "the service fails";
             // The data of a standby cluster may conflict with its primary cluster instead.
             bool isOwnFault = isReplica && (!View!.IsStandby || State.History.Known is { Follows: true });
+            bool awaitsRewind = error.Kind == LogErrorKind.Forked && State.Record.Known?.Verified.Contains(service) == true;
+            bool hasOwnWal = error.Kind is LogErrorKind.Forked or LogErrorKind.Diverged;
             if (error.Kind == LogErrorKind.Unread)
                 yield return ReadRules.UnreadOn(service, $"the log of {service}: {error.Text}").Single();
             // The members of a standby cluster accept no commits.
-            else if (isReplica && error.Kind == LogErrorKind.Diverged && !View!.IsStandby)
+            else if (isReplica && hasOwnWal && !awaitsRewind && !View!.IsStandby)
                 yield return KeepCommits(
                     Problem("replica-data", service, $"the replica may have commits that the leader lacks: {error.Text}")
                 );
-            else if (isOwnFault && error.Kind is LogErrorKind.Data or LogErrorKind.Diverged)
+            else if (isOwnFault && (hasOwnWal || error.Kind == LogErrorKind.Data))
                 yield return Problem("replica-data", service, $"the replica cannot continue with its data: {error.Text}")
-                    .Advise("If it only lacks WAL that the leader has removed, it rejoins automatically.")
+                    .Advise("If it only needs a rewind after a failover, or WAL that the leader has removed, it rejoins automatically.")
                     .For("member", static (f, member) => f.Run(Hapg($"reinit {member}"), "to replace its data with the leader's"))
                     .As(FindingRole.Suspect);
             else if (isReplica || isDown || Deployed.StandbyOf is not null)

@@ -35,6 +35,9 @@ internal sealed record ClusterRecord(
     /// <summary>The members that are obstacles only because their data is unknown.</summary>
     public string[] Unexamined { get; init; } = [];
 
+    /// <summary>The members that need no comparison with the leader, so that Patroni may rewind them.</summary>
+    public string[] Verified { get; init; } = [];
+
     public string Reason => $"{Missing}, and no member may lead yet: {Risks}";
 
     public string Risks => string.Join("; ", Obstacles.Select(static o => $"{o.Key} {o.Value}"));

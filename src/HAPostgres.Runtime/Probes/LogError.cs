@@ -9,7 +9,10 @@ internal enum LogErrorKind
     /// <summary>The member's own data is corrupt, or cannot follow the leader's.</summary>
     Data,
 
-    /// <summary>The member has WAL that the leader lacks.</summary>
+    /// <summary>The leader's timeline branched off before the end of the member's WAL, as it does in an ordinary failover.</summary>
+    Forked,
+
+    /// <summary>The member has WAL that the leader lacks, and no fork explains it.</summary>
     Diverged,
 
     /// <summary>The connection to the source of the WAL fails.</summary>
@@ -47,16 +50,19 @@ internal sealed partial record LogError(LogErrorKind Kind, string Text)
     {
         string[] lines = [.. log.Reverse().TakeWhile(static l => !Recovered().IsMatch(l))];
         IEnumerable<string> sinceStart = lines.TakeWhile(static l => !l.Contains("postmaster pid=", StringComparison.Ordinal));
-        return Quote(lines, Diverged()) is { } diverged ? new(LogErrorKind.Diverged, diverged)
+        return Quote(lines, Forked()) is { } forked ? new(LogErrorKind.Forked, forked)
+            : Quote(lines, Diverged()) is { } diverged ? new(LogErrorKind.Diverged, diverged)
             : Quote(lines, OwnData()) is { } data ? new(LogErrorKind.Data, data)
             : Quote(sinceStart, Replication()) is { } replication ? new(LogErrorKind.Replication, replication)
             : Quote(lines.Where(static l => !Incidental().IsMatch(l)), Fatal()) is { } fatal ? new(LogErrorKind.Startup, fatal)
             : null;
     }
 
+    [GeneratedRegex("(FATAL|PANIC): .*this server's history.*|new timeline .* forked off.*", RegexOptions.NonBacktracking)]
+    private static partial Regex Forked();
+
     [GeneratedRegex(
-        "(FATAL|PANIC): .*(this server's history|ahead of the WAL flush).*|new timeline .* forked off.*"
-            + "|(this replica's WAL|WAL segment) .*so the leader may lack.*",
+        "(FATAL|PANIC): .*ahead of the WAL flush.*|(this replica's WAL|WAL segment) .*so the leader may lack.*",
         RegexOptions.NonBacktracking
     )]
     private static partial Regex Diverged();
@@ -92,6 +98,7 @@ internal sealed partial record LogError(LogErrorKind Kind, string Text)
     )]
     private static partial Regex Incidental();
 
-    [GeneratedRegex("database system is ready to accept|started streaming WAL", RegexOptions.NonBacktracking)]
+    /// <summary>The messages after which earlier errors no longer describe the member.</summary>
+    [GeneratedRegex("database system is ready to accept|started streaming WAL|running pg_rewind from", RegexOptions.NonBacktracking)]
     private static partial Regex Recovered();
 }

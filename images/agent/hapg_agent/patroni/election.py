@@ -32,9 +32,11 @@ def read(cluster: Cluster, members: list[str], prefix: str) -> Json:
         # A member with the image of an earlier release writes 'initialize' when it starts, and no report.
         lost = not record.is_waived and bool(record.reports or 'initialize' not in record.values)
     verdict = record.verdict(cluster.members)
+    verified = [name for name, witness in record.witnesses.items() if not (witness['unverified'] or record.first_doubted_timeline(name))]
     return dataclasses.asdict(verdict) | {
         'lost': lost, 'configuration': record.values.get('config', ''), 'eligible': eligible(record.reports), 'waiting': waiting,
         'diverged': diverged, 'voters': voters(record), 'unexamined': sorted(verdict.obstacles.keys() - record.reports.keys()),
+        'verified': verified,
     }
 
 
