@@ -14,9 +14,11 @@ from hapg_agent.common.etcd import encode
 from hapg_agent.election.record import RELEASED
 from hapg_agent.patches import hapostgres_handover
 import patroni.postgresql  # Must precede the other modules because of circular imports.
+import yaml
 from patroni import api, global_config, ha, thread_pool, utils
 from patroni.__main__ import Patroni
 from patroni.dcs import Member, RemoteMember, SyncState, etcd
+from patroni.postgresql import validator
 from patroni.postgresql.config import ConfigHandler
 from patroni.postgresql.postmaster import PostmasterProcess
 from patroni.postgresql.rewind import Rewind
@@ -268,3 +270,20 @@ class Patches(unittest.TestCase):
         with patch('patroni.postgresql.time.sleep') as sleep:
             patroni.postgresql.Postgresql.wait_for_startup(postgresql)
         self.assertEqual([0.25, 1], [call.args[0] for call in sleep.call_args_list])
+
+    def test_18_start_delays_no_response(self) -> None:
+        handler = MagicMock()
+        postgresql = handler.server.patroni.postgresql
+        postgresql.configure_mock(major_version=170000, POSTMASTER_START_TIME='', TL_LSN='')
+        handler.query.side_effect = utils.RetryFailedError('')
+        for postgresql.state in 'starting', 'restarting':
+            with patch.object(api, 'global_config'):
+                api.RestApiHandler.get_postgresql_status(handler, True)
+        self.assertEqual([False, True], [call.kwargs['retry'] for call in handler.query.call_args_list])
+
+    def test_18_start_reads_the_same_parameters_with_libyaml(self) -> None:
+        files = list(validator.get_validator_files())
+        with patch('yaml.SafeLoader', wraps=yaml.SafeLoader) as slow:
+            read = [validator._read_postgres_gucs_validators_file(file) for file in files]
+        slow.assert_not_called()
+        self.assertEqual([yaml.safe_load(file.read_text()) for file in files], read)
