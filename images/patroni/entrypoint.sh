@@ -52,6 +52,11 @@ if [[ -e $home/upgrade/settings.json && -e $home/upgrade/agent.zip ]]; then
   rm /tmp/upgrading
 fi
 
+# Patroni loads its modules while the election waits. It does nothing else until it has read a line from this pipe.
+exec {permission}<> <(:)
+HAPG_PERMISSION_DESCRIPTOR=$permission patroni /etc/patroni &
+patroni=$!
+
 # Patroni must not start with a record that may be older than the data, or with data that the leader lacks. One interpreter waits for that
 # decision and then becomes the watcher. Perl restarts the watcher, because Bash exits if it cannot fork.
 # shellcheck disable=SC2016 # This is Perl.
@@ -62,6 +67,10 @@ read -r decision < <(
     perl -e "$supervise" python3 -m hapg_agent.election {HAPG_LOCK_DESCRIPTOR}<&-
 ) || true
 [[ $decision == 'Patroni may start' ]] || fail "the election failed; see the error above"
+stopping=''
+trap 'stopping=1; kill -TERM "$patroni"' TERM INT
+echo >&"$permission"
+exec {permission}>&-
 
 # The helpers get neither the passwords in this shell's environment nor the lock. The delay keeps this one from competing with a failover.
 env -i PATH="$PATH" HAPG_TIME_SCALE="${HAPG_TIME_SCALE-1}" PGBACKREST_STANZA="${PGBACKREST_STANZA-}" \
@@ -85,14 +94,7 @@ reload_patroni() { # PID
 
 # If Patroni is killed, for example by the OOM killer, PostgreSQL keeps running. Patroni restarts and still holds its lock, so there is no
 # failover. Any other exit stops the container.
-stopping='' restarted=''
-trap 'stopping=1; kill -TERM "$patroni"' TERM INT
 while :; do
-  patroni /etc/patroni &
-  patroni=$!
-  if [[ -n $restarted ]]; then
-    reload_patroni "$patroni" &
-  fi
   while :; do
     status=0
     wait "$patroni" || status=$?
@@ -101,5 +103,7 @@ while :; do
   done
   [[ $status == 137 && -z $stopping ]] || exit "$status"
   echo "entrypoint: Patroni was killed; restarting it" >&2
-  restarted=1
+  patroni /etc/patroni &
+  patroni=$!
+  reload_patroni "$patroni" &
 done

@@ -16,7 +16,7 @@ from hapg_agent.patches import hapostgres_handover
 import patroni.postgresql  # Must precede the other modules because of circular imports.
 import yaml
 from patroni import api, global_config, ha, thread_pool, utils
-from patroni.__main__ import Patroni
+from patroni.__main__ import Patroni, main
 from patroni.dcs import Member, RemoteMember, SyncState, etcd
 from patroni.postgresql import validator
 from patroni.postgresql.config import ConfigHandler
@@ -262,6 +262,19 @@ class Patches(unittest.TestCase):
             postmaster = PostmasterProcess.start(str(program), str(folder), 'postgresql.conf', [])
         self.addCleanup(postmaster.kill)
         self.assertNotEqual(os.getsid(0), os.getsid(postmaster.pid))
+
+    def test_18_start_awaits_the_election(self) -> None:
+        reading, writing = os.pipe()
+        started = self.enterContext(patch('patroni.__main__.patroni_main'))
+        self.enterContext(patch('sys.argv', ['patroni']))
+        self.enterContext(patch.dict(os.environ, HAPG_PERMISSION_DESCRIPTOR=str(reading)))
+        process = threading.Thread(target=main, daemon=True)
+        process.start()
+        process.join(2)
+        started.assert_not_called()
+        os.write(writing, b'\n')
+        process.join()
+        started.assert_called_once()
 
     def test_18_start_is_noticed_sooner(self) -> None:
         postgresql = MagicMock()

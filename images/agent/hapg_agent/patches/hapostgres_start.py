@@ -1,6 +1,17 @@
-"""Starts the postmaster for Patroni. See 18-start.patch."""
+"""Starts Patroni and the postmaster sooner. See 18-start.patch."""
+import importlib
+import os
 import socket
 import subprocess
+
+
+def await_election() -> None:
+    """Loads the rest of Patroni, and returns when the entrypoint permits the start."""
+    if descriptor := os.environ.pop('HAPG_PERMISSION_DESCRIPTOR', ''):
+        for module in 'api', 'dcs.etcd3', 'ha':
+            importlib.import_module(f'patroni.{module}')
+        with open(int(descriptor), 'rb', buffering=0) as permission:
+            permission.read(1)
 
 
 def detach(command: list[str], environment: dict[str, str]) -> int:
