@@ -56,7 +56,7 @@ class Judge(unittest.TestCase):
         self.assertEqual(Leader('c', '10.0.0.3'), judge(state(DOWN, DOWN), Leader('c', '10.0.0.3')))
 
 
-def held(pool):
+def held(pool, names=(('u', 'd'),)):
     """Seconds for which clients wait, where `pool` tells for each moment how many servers are logging in, and how many are there."""
     clock = mock.Mock()
     clock.monotonic.return_value = 0
@@ -67,7 +67,7 @@ def held(pool):
         return [{'user': 'u', 'database': 'd', 'sv_login': int(logging_in), 'sv_idle': int(there)}]
 
     with mock.patch.multiple(follow_leader, time=clock, use=mock.DEFAULT):
-        follow_leader.log_in(mock.Mock(run=show_pools))
+        follow_leader.log_in(mock.Mock(run=show_pools), names)
     return round(clock.monotonic(), 1)
 
 
@@ -82,6 +82,9 @@ class Logins(unittest.TestCase):
         self.assertEqual(1.1, held(lambda now: (now % 0.3 < 0.1, False)))
         self.assertEqual(1, held(lambda now: (False, False)))
 
+    def test_a_pool_that_appears_after_the_resume_holds_no_client(self):
+        self.assertEqual(0, held(lambda now: (False, False), names=[]))
+
     def test_no_pool_is_used_while_a_login_that_it_needs_is_in_progress(self):
         def pools(lookups, application):
             states = ((('pgbouncer', 'postgres'), lookups), (('u', 'd'), application))
@@ -89,7 +92,7 @@ class Logins(unittest.TestCase):
 
         steps = [pools('none', 'idle'), pools('login', 'none'), pools('idle', 'login'), pools('idle', 'idle')]
         with mock.patch.object(follow_leader, 'threading') as threads:
-            follow_leader.log_in(mock.Mock(run=mock.Mock(side_effect=steps)))
+            follow_leader.log_in(mock.Mock(run=mock.Mock(side_effect=steps)), [('pgbouncer', 'postgres'), ('u', 'd')])
         self.assertEqual([('pgbouncer', 'postgres')], [call.kwargs['args'] for call in threads.Thread.call_args_list])
 
 

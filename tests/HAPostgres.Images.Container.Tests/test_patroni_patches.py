@@ -284,6 +284,14 @@ class Patches(unittest.TestCase):
             patroni.postgresql.Postgresql.wait_for_startup(postgresql)
         self.assertEqual([0.25, 1], [call.args[0] for call in sleep.call_args_list])
 
+    def test_18_start_notices_the_open_port_sooner(self) -> None:
+        postgresql = MagicMock()
+        postgresql.cancellable.is_cancelled = False
+        postgresql.pg_isready.side_effect = [patroni.postgresql.PgIsReadyStatus.NO_RESPONSE, patroni.postgresql.PgIsReadyStatus.RUNNING]
+        with patch('patroni.utils.time.sleep') as sleep:
+            self.assertTrue(patroni.postgresql.Postgresql.wait_for_port_open(postgresql, MagicMock(), 60))
+        sleep.assert_called_once_with(0.2)
+
     def test_18_start_delays_no_response(self) -> None:
         handler = MagicMock()
         postgresql = handler.server.patroni.postgresql

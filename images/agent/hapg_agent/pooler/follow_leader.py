@@ -13,7 +13,7 @@ import socket
 import struct
 import threading
 import time
-from typing import Iterator, NamedTuple, Optional
+from typing import Container, Iterator, NamedTuple, Optional
 
 from hapg_agent.common import service
 from hapg_agent.pooler.console import Refusal, Session
@@ -115,18 +115,22 @@ def without_server(pool: dict[str, str]) -> bool:
     return pool['database'] != 'pgbouncer' and not any(connected)
 
 
-def log_in(console: Session) -> None:
-    """Until each pool has a server.
+def read_pools(console: Session) -> dict[tuple[str, str], dict[str, str]]:
+    return {(pool['user'], pool['database']): pool for pool in console.run('SHOW POOLS')}
 
-    One may never get any: its role may not connect, or its database is gone. So only a pool's first login is waited for, and its error is
-    the one that clients get afterwards.
+
+def log_in(console: Session, names: Container[tuple[str, str]]) -> None:
+    """Waits until each of the named pools has a server connection.
+
+    A pool may never get one, because its role may not connect or its database is gone. The function therefore waits only for each pool's
+    first login. Clients then get the error of that login.
     """
     start = progress = time.monotonic()
     users: dict[tuple[str, str], threading.Thread] = {}
     begun: set[tuple[str, str]] = set()
     failed: set[tuple[str, str]] = set()
     while True:
-        lacking = {(pool['user'], pool['database']): pool for pool in console.run('SHOW POOLS') if without_server(pool)}
+        lacking = {name: pool for name, pool in read_pools(console).items() if name in names and without_server(pool)}
         under_way = {name for name, pool in lacking.items() if int(pool['sv_login'])}
         now = time.monotonic()
         if (begun | under_way) - failed:
@@ -170,8 +174,10 @@ class Pooler:
             console.run('RECONNECT')
             end_sessions(console, leader.address, route.relay)
             with clients_held():
+                # A later pool has no cached error. It cannot log in before its first client has authenticated.
+                existing = read_pools(console)
                 unless(console, 'RESUME', 'not paused')
-                log_in(console)
+                log_in(console, existing)
         if self.paused:
             self.paused.connection.close()
             self.paused = None
