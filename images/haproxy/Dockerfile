@@ -26,7 +26,7 @@ RUN bash /tmp/require-versions.sh haproxy 3.0.11 3.1 \
 COPY haproxy/entrypoint.sh /usr/local/bin/entrypoint
 COPY haproxy/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name
-COPY haproxy/former-leader.cfg haproxy/former-leader.lua /usr/local/share/hapostgres/
+COPY haproxy/scripts.cfg haproxy/*.lua /usr/local/share/hapostgres/
 
 # /run/hapg is the volume with the sockets for pgbouncer: the first image that mounts a new volume gives it owner and mode, so both images have it alike.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \

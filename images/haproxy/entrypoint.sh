@@ -29,4 +29,4 @@ for file in "$config" /run/secrets/*; do
 done
 [[ -w /run/hapg ]] || fail "/run/hapg is not writable by uid $(id -u). HAProxy creates its sockets for PgBouncer there."
 
-exec haproxy -W -db -f "$config" -f /usr/local/share/hapostgres/former-leader.cfg
+exec haproxy -W -db -f "$config" -f /usr/local/share/hapostgres/scripts.cfg

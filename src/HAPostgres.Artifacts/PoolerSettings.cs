@@ -3,46 +3,72 @@ using static System.FormattableString;
 
 namespace HAPostgres.Artifacts;
 
-/// <summary>The settings of pgbouncer.ini that differ between roles or between databases.</summary>
+/// <summary>
+/// PgBouncer's settings for single roles and databases. A change of pgbouncer.ini restarts the poolers, so most of these settings are in
+/// Patroni's dynamic configuration instead. The poolers read them from there (pool_entries.py).
+/// </summary>
 internal sealed class PoolerSettings(ClusterTopology topology)
 {
     private readonly PoolerLimits _limits = new(topology);
 
-    /// <summary>
-    /// The lines of the section [users]: the role that runs auth_query, and each role with settings for the pooler. Other roles are
-    /// omitted, because a change of the file restarts the poolers.
-    /// </summary>
+    /// <summary>The lines of the file's section [users]: the role that runs auth_query, and each role with another pool mode.</summary>
     public string[] Users =>
         [
-            Invariant($"{topology.PgBouncer.AuthUser} = {Size(PoolerLimits.Lookups)} max_user_connections={PoolerLimits.Lookups}"),
-            .. from role in topology.Postgres.Roles
-            where role.HasPassword
-            where
-                role.PoolMode is not null || role.ConnectionLimit is not null || topology.PgBouncer.RolePools.Any(p => p.Role == role.Name)
-            select $"{role.Name} = {string.Join(" ", Of(role))}",
+            Invariant($"{Pool.AuthUser} = {Size(PoolerLimits.Lookups)} max_user_connections={PoolerLimits.Lookups}"),
+            .. Logins.Where(HasOtherMode).Select(r => $"{r.Name} = {Of(r)}"),
         ];
 
-    /// <summary>For each declared database, in order: the setting that limits its server connections, or an empty string.</summary>
-    public string[] Databases =>
-        [.. topology.Postgres.Databases.Select(d => _limits.Of(d) is int limit ? Invariant($" max_db_connections={limit}") : "")];
+    /// <summary>The further entries of [users].</summary>
+    public IEnumerable<(string Name, string Settings)> DynamicUsers =>
+        from role in Logins
+        where !HasOtherMode(role) && (role.ConnectionLimit is not null || Pool.PoolsOf(role.Name) is not null)
+        select (role.Name, Of(role));
 
-    /// <summary>For each declared database, in order: the host name for an imported database, or an empty string.</summary>
-    public string[] Imports =>
-        [
-            .. topology.Postgres.Databases.Select(d =>
-                topology.ImportFrom?.Includes(d.Name) == true ? PgBouncerService.ImportName(topology) : ""
-            ),
-        ];
+    /// <summary>The further entries of [databases]. An entry without a host extends the file's entry for that database.</summary>
+    public IEnumerable<(string Name, string Settings)> DynamicDatabases
+    {
+        get
+        {
+            foreach (DatabaseTopology database in topology.Postgres.Databases)
+            {
+                string limit = _limits.Of(database) is int most ? Invariant($"max_db_connections={most}") : "";
+                if (limit.Length > 0)
+                    yield return (database.Name, limit);
+                // HAProxy selects the eligible replicas, and closes the connections to the others.
+                string proxy = Invariant($"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort}");
+                if (Pool.ReadPools)
+                    yield return (database.Name + PgBouncerTopology.ReadSuffix, $"{proxy} dbname={database.Name} {limit}".TrimEnd());
+            }
+        }
+    }
+
+    /// <summary>The databases that use <see cref="ImportHost"/>.</summary>
+    public string[] Imports => [.. topology.Postgres.Databases.Select(static d => d.Name).Where(n => topology.ImportFrom?.Includes(n) == true)];
+
+    public string ImportHost => PgBouncerService.ImportName(topology);
+
+    public int DefaultPoolSize => Pool.SizeIn(Pool.PoolMode);
 
     public int MaxUserConnections => _limits.OfAnyRole;
 
-    private IEnumerable<string> Of(RoleTopology role)
+    private PgBouncerTopology Pool => topology.PgBouncer;
+
+    private IEnumerable<RoleTopology> Logins => topology.Postgres.Roles.Where(static r => r.HasPassword);
+
+    private bool HasOtherMode(RoleTopology role) => role.PoolMode is { } mode && mode != Pool.PoolMode;
+
+    private string Of(RoleTopology role)
     {
-        if (role.PoolMode is { } mode)
-            yield return $"pool_mode={mode.ToString().ToLowerInvariant()}";
-        if (topology.PgBouncer.RolePools.FirstOrDefault(p => p.Role == role.Name) is { } own)
-            yield return Size(own.Size);
-        yield return Invariant($"max_user_connections={_limits.Of(role)}");
+        PoolMode mode = role.PoolMode ?? Pool.PoolMode;
+        string?[] settings =
+        [
+            HasOtherMode(role) ? $"pool_mode={mode.ToString().ToLowerInvariant()}" : null,
+            Pool.PoolsOf(role.Name) is { } own ? Size(own.Size)
+            : Pool.SizeIn(mode) != DefaultPoolSize ? Invariant($"pool_size={Pool.SizeIn(mode)}")
+            : null,
+            Invariant($"max_user_connections={_limits.Of(role)}"),
+        ];
+        return string.Join(" ", settings.OfType<string>());
     }
 
     private static string Size(int size) => Invariant($"pool_size={size} reserve_pool_size=0");

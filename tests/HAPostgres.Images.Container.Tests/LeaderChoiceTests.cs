@@ -130,7 +130,7 @@ public class LeaderChoiceTests
             sleep 1
             (echo >&4; read -r answer <&4 && echo "$answer") 2>/dev/null || echo closed
             """,
-            $"-f {RenderedProxy.FormerLeader}"
+            $"-f {RenderedProxy.Scripts}"
         );
 
         Assert.Equal($"old 127.0.0.2\n{answer}\n", output);

@@ -143,7 +143,7 @@ internal static class PoolerWithTwoServers
             "-f",
             "/test/haproxy.cfg",
             "-f",
-            RenderedProxy.FormerLeader
+            RenderedProxy.Scripts
         );
         files["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql");
         try

@@ -14,7 +14,7 @@ internal static class RenderedProxy
     );
 
     /// <summary>The configuration file that the image's entrypoint adds.</summary>
-    public const string FormerLeader = "/usr/local/share/hapostgres/former-leader.cfg";
+    public const string Scripts = "/usr/local/share/hapostgres/scripts.cfg";
 
     public static string Defaults { get; } = Regex.Match(s_text, "(?s)\ndefaults\n(.*?)\n\n").Groups[1].Value;
 

@@ -32,11 +32,10 @@ internal static class ConnectionAlerts
             "PoolFull",
             Warning,
             FiveMinutes,
-            $"{FullPools(pool)} and pgbouncer_pools_client_waiting_connections{{$}} > 0",
+            "pgbouncer_pools_server_active_connections{$} > 0 and pgbouncer_pools_client_waiting_connections{$} > 0",
             $"Pool {{{{ $labels.user }}}}@{{{{ $labels.database }}}} on {Host} is exhausted",
             "All of its server connections are in use, and clients are waiting.",
-            "Check for long-running transactions. If there are none, increase "
-                + $"{(pool.RolePools.Count > 0 ? "the role's poolSize or " : "")}pgbouncer.defaultPoolSize."
+            "Run `hapg doctor`, which names the sessions and the limit."
         );
         yield return new(
             "ClientsWaitLong",
@@ -90,15 +89,5 @@ internal static class ConnectionAlerts
                     : "Connections to the replica port fail.",
                 "Run `hapg status` to check the state and lag of the replicas."
             );
-    }
-
-    private static string FullPools(PgBouncerTopology pool)
-    {
-        const string Active = "pgbouncer_pools_server_active_connections";
-        if (pool.RolePools.Count == 0)
-            return $"{Active}{{$}} >= {pool.DefaultPoolSize}";
-        string others = string.Join("|", pool.RolePools.Select(static p => p.Role));
-        IEnumerable<string> ofRoles = pool.RolePools.Select(static p => $"{Active}{{$,user=\"{p.Role}\"}} >= {p.Size}");
-        return $"({string.Join(" or ", ofRoles.Prepend($"{Active}{{$,user!~\"{others}\"}} >= {pool.DefaultPoolSize}"))})";
     }
 }

@@ -85,7 +85,19 @@ internal static class BootstrapConfiguration
         // The election reads these entries. With 0, it waits for the leader lock to expire.
         dynamic["hapostgres_silence"] = EarlyRelease.Timeout(topology)?.Milliseconds ?? 0;
         dynamic["hapostgres_etcd"] = LocalEtcdMembers(topology);
+        // The poolers read these entries.
+        PoolerSettings poolers = new(topology);
+        dynamic["hapostgres_pool_databases"] = MapOf(poolers.DynamicDatabases);
+        dynamic["hapostgres_pool_users"] = MapOf(poolers.DynamicUsers);
         return dynamic;
+    }
+
+    private static YamlMap MapOf(IEnumerable<(string Name, string Settings)> entries)
+    {
+        YamlMap map = [];
+        foreach ((string name, string settings) in entries)
+            map[name] = settings;
+        return map;
     }
 
     /// <summary>Maps each member to the etcd member on its host. Members without one are omitted.</summary>

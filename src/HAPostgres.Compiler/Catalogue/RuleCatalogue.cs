@@ -136,7 +136,6 @@ internal static class RuleCatalogue
         new Md5AuthenticationRule(),
         new StatementPoolingRule(),
         new PreparedStatementsRule(),
-        new FewExpectedPoolsRule(),
         new UnreachablePoolSizeRule(),
         new ReserveNeverUsedRule(),
         new PoolerSourceLimitRule(),

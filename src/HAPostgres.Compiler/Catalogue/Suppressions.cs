@@ -23,7 +23,7 @@ internal static class Suppressions
     ];
 
     /// <summary>Rules of earlier releases. A manifest may still suppress them, so their IDs must not be used again.</summary>
-    private static readonly string[] s_deleted = ["HAPG2005", "HAPG2008", "HAPG3040", "HAPG7104"];
+    private static readonly string[] s_deleted = ["HAPG2005", "HAPG2008", "HAPG3040", "HAPG4009", "HAPG7104"];
 
     /// <summary>A deleted rule whose suppression selected smaller sizes. Ignoring that suppression would resize the cluster.</summary>
     private const string SmallestHostSizes = "HAPG7049";

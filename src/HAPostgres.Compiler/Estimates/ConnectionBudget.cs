@@ -16,7 +16,7 @@ internal sealed record ConnectionBudget
     /// <summary>superuser_reserved_connections and reserved_connections.</summary>
     public required int Reserved { get; init; }
 
-    /// <summary>What all poolers may open together.</summary>
+    /// <summary>The server connections of the expected pools of all poolers. Direct clients cannot take them.</summary>
     public required int Pooled { get; init; }
 
     /// <summary>How many proxies open direct connections.</summary>
@@ -25,16 +25,17 @@ internal sealed record ConnectionBudget
     /// <summary>What is left for the pools.</summary>
     public int Available => MaxConnections - Reserved - Direct;
 
-    /// <summary>What is left for clients of the proxies' ports when every pool is full; not negative.</summary>
-    public int Unpooled => Math.Max(0, MaxConnections - Reserved - Pooled - Patroni);
+    /// <summary>The connections of one member that applications can use.</summary>
+    public int Usable => Math.Max(0, MaxConnections - Reserved - Patroni);
+
+    /// <summary>The connections of the leader outside the expected pools.</summary>
+    public int Unpooled => Math.Max(0, Usable - Pooled);
 
     /// <summary>One proxy's share of <see cref="Unpooled"/>; at least 1.</summary>
     public int UnpooledPerProxy => Math.Max(1, Unpooled / Math.Max(1, Proxies));
 
-    /// <summary>
-    /// What one role may have unless the manifest says otherwise: all that the pools open, and half of <see cref="Unpooled"/>.
-    /// </summary>
-    public int PerRole => Math.Max(1, Math.Min(MaxConnections, Pooled + (Unpooled / 2)));
+    /// <summary>A role's default limit. It leaves a fifth to the other roles, or half of <see cref="Unpooled"/> if that is less.</summary>
+    public int PerRole => Math.Max(1, Math.Min(MaxConnections, Math.Max(Usable - (Usable / 5), Pooled + (Unpooled / 2))));
 
     /// <summary>How many connections the role may have at once, through the pools and directly.</summary>
     public int LimitOf(RoleTopology role) => role.ConnectionLimit ?? PerRole;

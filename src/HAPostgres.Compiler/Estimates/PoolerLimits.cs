@@ -9,7 +9,7 @@ internal sealed class PoolerLimits(ClusterTopology topology)
     /// <summary>Connections that the pools leave for direct clients if they grow beyond <see cref="ConnectionBudget.Pooled"/>.</summary>
     private const int KeptForDirectClients = 30;
 
-    /// <summary>Connections that the pools leave of a role's connection limit, so that the role can still connect directly.</summary>
+    /// <summary>Connections that the pools leave of a connection limit that the manifest sets for a role.</summary>
     private const int KeptOfRole = 10;
 
     private readonly ConnectionBudget _budget = ConnectionBudget.Of(topology);
@@ -32,17 +32,20 @@ internal sealed class PoolerLimits(ClusterTopology topology)
     }
 
     /// <summary>Server connections of a role without a configured connection limit, whether or not the manifest declares it.</summary>
-    public int OfAnyRole => OfRole(_budget.PerRole, _budget.Pooled);
+    public int OfAnyRole => OfRole(_budget.PerRole, _budget.Pooled, _budget.PerRole / 5);
 
     /// <summary>Server connections of a declared role. All poolers together stay within the role's connection limit.</summary>
     public int Of(RoleTopology role) =>
-        role.ConnectionLimit is int limit ? OfRole(limit, Poolers * topology.PgBouncer.PoolConnectionsOf(role.Name)) : OfAnyRole;
+        role.ConnectionLimit is int limit
+            ? OfRole(limit, Poolers * topology.PgBouncer.PoolConnectionsOf(role.Name), KeptOfRole)
+            : OfAnyRole;
 
     /// <param name="pooled">The pools for which the limit was sized. They have priority over the role's direct connections.</param>
-    private int OfRole(int limit, int pooled)
+    /// <param name="kept">The connections that the pools otherwise leave, so that the role can connect directly.</param>
+    private int OfRole(int limit, int pooled, int kept)
     {
         int most = topology.PgBouncer.MaxUserConnections is > 0 and int stated ? Math.Min(stated, Total) : Total;
-        return Math.Min(most, Share(Math.Max(limit - KeptOfRole, Math.Min(limit, pooled))));
+        return Math.Min(most, Share(Math.Max(limit - kept, Math.Min(limit, pooled))));
     }
 
     /// <summary>A database's share of its connection limit, or null if <c>maxDatabaseConnections</c> is stricter.</summary>

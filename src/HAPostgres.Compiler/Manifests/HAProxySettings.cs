@@ -61,7 +61,7 @@ internal sealed class HAProxySettings
     [Setting(
         "The maximum number of connections from one proxy to one member for clients of primaryPort and replicasPort. Additional clients "
             + "wait for up to connectTimeout.",
-        Derived = "max_connections minus pooled, reserved and Patroni connections, divided by the number of proxies",
+        Derived = "max_connections minus the reserved connections and the expected pools on that member, divided by the number of proxies",
         Min = "1",
         Max = "262143"
     )]
@@ -70,7 +70,7 @@ internal sealed class HAProxySettings
     [Setting(
         "The maximum number of concurrent connections from one IP address, counted separately for primaryPort and replicasPort on each "
             + "proxy. Applications behind the same NAT share this limit.",
-        Derived = "half of maxDirectConnections, but at least 8 if that leaves a connection for other addresses",
+        Derived = "half of maxDirectConnections, or up to 110 if that leaves a seventh for other addresses",
         Min = "1",
         Max = "1000000"
     )]

@@ -42,7 +42,8 @@ internal sealed class PgBouncerSettings
     [Setting(
         "The maximum number of concurrent client connections from one IP address, per pooler. Applications behind the same NAT share "
             + "this limit.",
-        Derived = "half of maxClientConnections",
+        Derived = "half of maxClientConnections; if all roles use session pooling, most of the server connections of one role, and at "
+            + "least 100",
         Min = "1",
         Max = "100000"
     )]
@@ -50,7 +51,8 @@ internal sealed class PgBouncerSettings
 
     [Setting(
         "The number of server connections per pool (user and database pair) on each pooler.",
-        Derived = "20, or fewer if max_connections or haproxy.maxConnections requires it",
+        Derived = "in session pooling, all server connections of one role; otherwise 20, or fewer if max_connections or "
+            + "haproxy.maxConnections requires it",
         Min = "1",
         Max = "10000"
     )]
@@ -76,17 +78,22 @@ internal sealed class PgBouncerSettings
     [Setting("How long a client waits before the reserve pool is used.", Default = "3s", Max = "1h")]
     public Duration ReservePoolTimeout { get; set; }
 
-    [Setting("The maximum number of server connections per database on each pooler.", Default = "100", Min = "1", Max = "10000")]
-    public int MaxDatabaseConnections { get; set; }
+    [Setting(
+        "The maximum number of server connections per database on each pooler.",
+        Derived = "100 if defaultPoolSize is set, otherwise no separate limit",
+        Min = "1",
+        Max = "10000"
+    )]
+    public int? MaxDatabaseConnections { get; set; }
 
     [Setting(
-        "How many pools (pairs of user and database) to size max_connections for. If more pools are busy, they share the connections "
-            + "and their clients wait.",
-        Derived = "the number of declared databases (doubled with readPools), plus the additional pools of roles that set poolSize",
+        "The number of pools (pairs of user and database) whose connections direct clients cannot take. Each counts with defaultPoolSize, "
+            + "or 20, plus reservePoolSize. The pools also share the other connections.",
+        Default = "1",
         Min = "1",
         Max = "100000"
     )]
-    public int? ExpectedPools { get; set; }
+    public int ExpectedPools { get; set; }
 
     [Setting(
         "The maximum number of server connections per role on each pooler, across all databases. If 0, only the limits derived from "

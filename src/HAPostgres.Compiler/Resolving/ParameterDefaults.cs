@@ -8,9 +8,12 @@ namespace HAPostgres.Resolving;
 /// </summary>
 internal static class ParameterDefaults
 {
-    /// <summary>What a small cluster gets, and the most that is given by default: every connection costs memory.</summary>
-    private const int MinConnections = 200,
-        MaxConnections = 500;
+    /// <summary>The least default of max_connections, and the number of sessions that the memory settings assume to be busy.</summary>
+    public const int BusySessions = 200;
+
+    /// <summary>The expected pools raise max_connections to at most the first value, and the memory to at most the second.</summary>
+    private const int MostForPools = 500,
+        MostConnections = 2000;
 
     private const string Manual = "PostgreSQL manual",
         Tuner = "pgtune",
@@ -40,12 +43,13 @@ internal static class ParameterDefaults
     public static IEnumerable<DerivedParameter> Derive(SizingInput input, Func<string, string?> stated)
     {
         ByteSize memory = input.Memory;
-        int connections = Number(stated("max_connections")) ?? ConnectionsFor(input.PooledConnections);
+        int? statedConnections = Number(stated("max_connections"));
+        int connections = statedConnections ?? ConnectionsFor(input);
         yield return new(
             "max_connections",
             Text(connections),
-            $"all pools + {ConnectionBudget.Direct} direct + 3 reserved connections, in steps of 50, from {MinConnections} to "
-                + $"{MaxConnections}",
+            "one per 4MB of the member's memory limit, or up to one per 3MB if that is needed for 200 per pooler; in steps of 50, from "
+                + $"{BusySessions} to {MostConnections}",
             Own
         );
         // The monitor role and PgBouncer's auth_user can log in although another role uses every other connection.
@@ -80,8 +84,8 @@ internal static class ParameterDefaults
         );
         yield return new(
             "work_mem",
-            Megabytes(memory / 4 / connections, 1),
-            "a quarter of the member's memory limit divided by max_connections, so that all connections can sort concurrently",
+            Megabytes(memory / 4 / (statedConnections ?? BusySessions), 1),
+            $"a quarter of the member's memory limit divided by {BusySessions}, or by max_connections if the manifest sets it",
             Own
         );
         yield return new("wal_buffers", "16MB", "fixed: one WAL segment", $"{Manual}, 19.5.1");
@@ -216,20 +220,22 @@ internal static class ParameterDefaults
             yield return "pgaudit";
     }
 
-    /// <summary>What the manifest states, or the most that is given by default.</summary>
-    public static int MostConnections(IReadOnlyDictionary<string, string> stated) =>
-        Number(stated.TryGetValue("max_connections", out string? value) ? value : null) ?? MaxConnections;
+    /// <summary>The max_connections into which the expected pools must fit.</summary>
+    public static int ConnectionsForPools(IReadOnlyDictionary<string, string> stated) =>
+        Number(stated.TryGetValue("max_connections", out string? value) ? value : null) ?? MostForPools;
 
     /// <summary>What is kept from the pools.</summary>
     public static int Reserved(IReadOnlyDictionary<string, string> stated) =>
         (Number(stated.TryGetValue("superuser_reserved_connections", out string? own) ? own : null) ?? 3)
         + (Number(stated.TryGetValue("reserved_connections", out string? others) ? others : null) ?? 0);
 
-    /// <summary>Enough for all pools, and for administrators and PostgreSQL's own reserve beside them, in steps of 50.</summary>
-    private static int ConnectionsFor(long pooled)
+    /// <summary>A session takes about 3MB, and shared_buffers takes a quarter of the memory.</summary>
+    private static int ConnectionsFor(SizingInput input)
     {
-        long needed = pooled + ConnectionBudget.Direct + 3;
-        return (int)Math.Min(MaxConnections, Math.Max(MinConnections, (needed + 49) / 50 * 50));
+        long megabytes = input.Memory.Bytes >> 20;
+        long forMemory = Math.Max(megabytes / 4, Math.Min(megabytes / 3, 200L * input.Poolers)) / 50 * 50;
+        long forPools = Math.Min(MostForPools, (input.PooledConnections + ConnectionBudget.Direct + 3 + 49) / 50 * 50);
+        return (int)Math.Min(MostConnections, Math.Max(BusySessions, Math.Max(forMemory, forPools)));
     }
 
     private static int ReserveFor(SizingInput input, int connections)

@@ -6,9 +6,6 @@ namespace HAPostgres.Resolving;
 /// <summary>Makes everything explicit that a manifest leaves out. Checks nothing: rules do.</summary>
 internal static class Resolver
 {
-    /// <summary>What the cluster's own programs open at once from an operator's machine, and some more.</summary>
-    public const int MinPerSource = 8;
-
     public static ClusterTopology Resolve(Manifest manifest)
     {
         string name = manifest.Name!;
@@ -33,7 +30,7 @@ internal static class Resolver
         BackupTopology? backup = Backup(manifest, sizes, memberSizes.Disk);
         StandbyTopology? standby = Standby(manifest.StandbyOf, sizes);
         MonitoringTopology? monitoring = Monitoring(manifest);
-        PgBouncerTopology pool = PgBouncer(manifest, hostNames, databases, sizes);
+        PgBouncerTopology pool = PgBouncer(manifest, hostNames, sizes);
         ResourceTopology patroniResources = memberSizes.Patroni(manifest.Patroni.Resources);
         string? audit = manifest.Postgres.Audit.Count > 0 ? string.Join(", ", manifest.Postgres.Audit) : null;
         var postgres = new PostgresTopology
@@ -74,7 +71,7 @@ internal static class Resolver
         };
         var budget = ConnectionBudget.Of(postgres, pool, (manifest.HAProxy.Hosts ?? hostNames).Count);
 
-        return new ClusterTopology
+        var topology = new ClusterTopology
         {
             Name = name,
             Swarm = manifest.Swarm,
@@ -107,6 +104,7 @@ internal static class Resolver
                 DataLoss = manifest.Objectives.DataLoss,
             },
         };
+        return topology with { PgBouncer = PoolSizes.WithSessionLimits(manifest.PgBouncer, topology) };
     }
 
     private static MonitoringTopology? Monitoring(Manifest manifest)
@@ -253,17 +251,10 @@ internal static class Resolver
         };
     }
 
-    private static PgBouncerTopology PgBouncer(
-        Manifest manifest,
-        IReadOnlyList<string> hosts,
-        EquatableArray<DatabaseTopology> databases,
-        HostSizes sizes
-    )
+    private static PgBouncerTopology PgBouncer(Manifest manifest, IReadOnlyList<string> hosts, HostSizes sizes)
     {
         PgBouncerSettings pool = manifest.PgBouncer;
-        EquatableArray<RolePools> ofRoles = PoolSizes.Stated(manifest, databases);
-        int pools = pool.ExpectedPools ?? Math.Max(1, PoolSizes.Known(databases, ofRoles, pool.ReadPools));
-        (int size, int reserve) = PoolSizes.Of(manifest, (pool.Hosts ?? hosts).Count, pools, ofRoles);
+        (int size, int reserve) = PoolSizes.Expected(manifest, (pool.Hosts ?? hosts).Count);
         return new PgBouncerTopology
         {
             Image = pool.Image ?? OwnImages.NameOf(manifest, "pgbouncer"),
@@ -278,13 +269,13 @@ internal static class Resolver
             MinPoolSize = pool.MinPoolSize,
             ReservePoolSize = reserve,
             ReservePoolTimeout = pool.ReservePoolTimeout,
-            MaxDatabaseConnections = pool.MaxDatabaseConnections,
+            MaxDatabaseConnections = PoolSizes.OfDatabase(pool),
             MaxUserConnections = pool.MaxUserConnections,
             MaxPreparedStatements = pool.MaxPreparedStatements,
             // Npgsql and JDBC send it at every login.
             IgnoreStartupParameters = (pool.IgnoreStartupParameters ?? ["extra_float_digits"]).ToEquatableArray(),
-            ExpectedPools = pools,
-            RolePools = ofRoles,
+            ExpectedPools = pool.ExpectedPools,
+            RolePools = PoolSizes.Stated(manifest),
             ServerIdleTimeout = pool.ServerIdleTimeout,
             ServerLifetime = pool.ServerLifetime,
             ServerConnectTimeout = pool.ServerConnectTimeout,
@@ -298,7 +289,10 @@ internal static class Resolver
     private static HAProxyTopology HAProxy(Manifest manifest, IReadOnlyList<string> hosts, HostSizes sizes, ConnectionBudget budget)
     {
         HAProxySettings proxy = manifest.HAProxy;
-        int direct = proxy.MaxDirectConnections ?? Math.Min(budget.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
+        int Limit(ConnectionBudget of) => proxy.MaxDirectConnections ?? Math.Min(of.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
+        int direct = Limit(budget);
+        // Only read pools connect to the replicas.
+        int replica = Limit(manifest.PgBouncer.ReadPools ? budget : budget with { Pooled = 0 });
         // HAProxy accepts no timeout above 2^31 ms, and warns if there is none.
         var longest = Duration.FromSeconds(24 * 86400);
         return new HAProxyTopology
@@ -314,8 +308,9 @@ internal static class Resolver
             StatsUser = proxy.StatsUser,
             MaxConnections = proxy.MaxConnections,
             MaxDirectConnections = direct,
-            MaxConnectionsPerSource = proxy.MaxConnectionsPerSource
-                ?? Math.Max(1, Math.Max(direct / 2, Math.Min(direct - 1, MinPerSource))),
+            MaxConnectionsPerSource = proxy.MaxConnectionsPerSource ?? SourceLimits.Of(direct),
+            MaxReplicaConnections = replica,
+            MaxReplicaConnectionsPerSource = proxy.MaxConnectionsPerSource ?? SourceLimits.Of(replica),
             ConnectTimeout = proxy.ConnectTimeout,
             ClientTimeout = proxy.ClientTimeout ?? proxy.ServerTimeout ?? longest,
             ServerTimeout = proxy.ServerTimeout ?? proxy.ClientTimeout ?? longest,

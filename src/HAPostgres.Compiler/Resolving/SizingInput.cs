@@ -25,7 +25,7 @@ internal sealed record SizingInput
 
     public required int Poolers { get; init; }
 
-    /// <summary>What all poolers may open together.</summary>
+    /// <summary>The server connections of the expected pools of all poolers.</summary>
     public required long PooledConnections { get; init; }
 
     /// <summary>The extensions of all databases: some need a library at the server's start.</summary>

@@ -103,6 +103,8 @@ internal static class DevTopology
                 Unpublished = true,
                 MaxConnections = 1000,
                 MaxConnectionsPerSource = 250,
+                MaxReplicaConnectionsPerSource = 250,
+                MaxReplicaConnections = source.HAProxy.MaxReplicaConnections * source.HAProxy.Hosts.Count,
                 MaxDirectConnections = source.HAProxy.MaxDirectConnections * source.HAProxy.Hosts.Count,
                 Resources = Limit(128),
             },

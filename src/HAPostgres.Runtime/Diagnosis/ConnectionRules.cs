@@ -96,7 +96,15 @@ internal sealed class ConnectionRules(ClusterTopology manifest, ClusterState sta
         // The server connections of a read pool are on the replicas, where they have a proxy's address.
         if (Leader is not null)
             finding = WithHolders(finding, Leader, [.. OnLeader(host).Where(c => (c.Role, c.Database) == (pool.Role, pool.Database))]);
-        return finding.Advise("Shorten the transactions, or raise pgbouncer.defaultPoolSize (docs/pooling.md).");
+        PgBouncerTopology pools = Deployed.PgBouncer;
+        bool isSession = Deployed.PoolModeOf(pool.Role) == PoolMode.Session;
+        string setting =
+            pool.Servers < (pools.PoolsOf(pool.Role)?.Size ?? pools.SizeIn(Deployed.PoolModeOf(pool.Role)))
+                ? "max_connections, or the connectionLimit of the role or database"
+            : pools.PoolsOf(pool.Role) is not null ? "the role's poolSize"
+            : isSession && pools.SessionPoolSize is not null ? "max_connections"
+            : "pgbouncer.defaultPoolSize";
+        return finding.Advise($"{(isSession ? "Close idle sessions" : "Shorten the transactions")}, or raise {setting} (docs/pooling.md).");
     }
 
     /// <summary>The server connections of the pooler on a host.</summary>

@@ -32,6 +32,7 @@ internal static class Findings
             new PortRules(manifest, state),
             new LockRules(manifest, state),
             new ConnectionRules(manifest, state),
+            new RejectionRules(manifest, state),
             new DatabaseRules(manifest, state),
             new SlotRules(manifest, state),
             new CrashRules(manifest, state),

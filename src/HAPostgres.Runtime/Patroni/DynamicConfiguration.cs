@@ -20,6 +20,10 @@ internal static class DynamicConfiguration
     /// <summary>Maps each member to the etcd member on its host.</summary>
     internal const string LocalEtcd = "hapostgres_etcd";
 
+    /// <summary>PgBouncer's settings for single databases and roles.</summary>
+    internal const string PoolDatabases = "hapostgres_pool_databases",
+        PoolUsers = "hapostgres_pool_users";
+
     /// <returns>The names of what was changed; empty where the cluster has it all already.</returns>
     public static async Task<IReadOnlyList<string>> ApplyAsync(CommandContext context, JsonObject wanted, CancellationToken cancel)
     {
@@ -37,8 +41,8 @@ internal static class DynamicConfiguration
     public static Task<JsonObject> ReadAsync(CommandContext context, CancellationToken cancel) => RequestAsync(context, null, cancel);
 
     /// <summary>
-    /// The patch that changes the current configuration into the wanted one. It removes the parameters, slots and local etcd members that
-    /// are not wanted. Other entries that an operator has added are kept.
+    /// The patch that changes the current configuration into the wanted one. It removes the parameters, slots, local etcd members and
+    /// pools that are not wanted. Other entries that an operator has added are kept.
     /// </summary>
     public static JsonObject Difference(JsonObject wanted, JsonObject current)
     {
@@ -52,7 +56,7 @@ internal static class DynamicConfiguration
             if (value is JsonObject nested)
             {
                 JsonObject difference = Difference(nested, existing as JsonObject ?? []);
-                if (key is "parameters" or Slots or LocalEtcd && existing is JsonObject complete)
+                if (key is "parameters" or Slots or LocalEtcd or PoolDatabases or PoolUsers && existing is JsonObject complete)
                 {
                     // Patroni removes what is null.
                     foreach ((string name, _) in complete.Where(p => p.Value is not null && !nested.ContainsKey(p.Key)))

@@ -43,6 +43,9 @@ internal sealed partial record ClusterState
 
     public Observation<Readings<MemberActivity>> Activity { get; init; } = Observation.NotYet<Readings<MemberActivity>>();
 
+    /// <summary>One element for each running member, pooler and proxy.</summary>
+    public Observation<Rejection[]>[] Rejections { get; init; } = [];
+
     public Observation<Upkeep> Upkeep { get; init; } = Observation.NotYet<Upkeep>();
 
     public Observation<IReadOnlyList<ImageUpdates>> Updates { get; init; } = Observation.NotYet<IReadOnlyList<ImageUpdates>>();

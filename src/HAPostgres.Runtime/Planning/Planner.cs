@@ -58,6 +58,7 @@ internal static class Planner
                 .. findings.Where(static f => f.Rule.Severity != RuleSeverity.Error).Select(static f => $"{f.Message} ({f.Rule.Id})"),
                 .. ObjectChanges.Fixed(topology, basis),
                 .. SizeChanges.Notes(topology, basis),
+                .. LoweredLimits.Notes(topology, basis),
                 .. basis.CertificateNotes,
             ],
             [.. basis.UnseenTopologies, .. basis.Unseen, .. basis.Renewals.Unseen("certificate expiration and names")]

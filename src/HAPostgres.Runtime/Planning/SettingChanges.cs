@@ -68,6 +68,8 @@ internal static class SettingChanges
             _ when path.StartsWith(Parameters, StringComparison.Ordinal) => path[Parameters.Length..],
             ["hapostgres_silence"] => "patroni leaderSilenceTimeout (ms)",
             [DynamicConfiguration.LocalEtcd, var member] => $"local etcd member of {member}",
+            [DynamicConfiguration.PoolDatabases, var database] => $"pools of database {database}",
+            [DynamicConfiguration.PoolUsers, var role] => $"pools of role {role}",
             _ => $"patroni {path}",
         };
 

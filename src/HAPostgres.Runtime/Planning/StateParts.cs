@@ -37,6 +37,7 @@ internal enum StateParts
 
     /// <summary>Lets <see cref="Backups"/> use the facts that a repository has recorded, which may be a few minutes old.</summary>
     RecordedFacts = 1 << 23,
+    Rejections = 1 << 24,
     Work = 1 << 26,
     Ports = 1 << 27,
 

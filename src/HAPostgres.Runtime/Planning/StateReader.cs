@@ -58,6 +58,7 @@ internal sealed partial class StateReader(CommandContext context)
         Read(StateParts.Record, c => ClusterRecord.ReadAsync(context, c), static (s, o) => s with { Record = o });
         Read(StateParts.Errors, c => ErrorsAsync(state, c), static (s, o) => s with { Errors = o });
         Read(StateParts.PoolerLogins, c => PoolerLogins.FailuresAsync(context, c), static (s, o) => s with { PoolerLogins = o });
+        Add(StateParts.Rejections, () => Rejections.ReadAsync(context, state, cancel), static (s, o) => s with { Rejections = o });
         Read(StateParts.Upkeep, c => Upkeep.ReadAsync(context, scanned, c), static (s, o) => s with { Upkeep = o });
         Add(StateParts.Upkeep, () => SecurityUpdates.KnownAsync(context, cancel), static (s, o) => s with { Updates = o });
         Add(StateParts.Hosts, () => OnHostsAsync(HostAsync), static (s, o) => s with { Hosts = o });

@@ -16,7 +16,7 @@ internal sealed class Examination(CommandContext context, StateParts parts)
     public const StateParts ForVerify = Common | StateParts.Settings | StateParts.Tests;
     public const StateParts ForPage =
         Common | Services | StateParts.Applications | StateParts.Activity | StateParts.Hosts | StateParts.PoolerLogins | StateParts.Upkeep;
-    public const StateParts ForDoctor = ForPage | StateParts.Overlay | StateParts.OpenPorts;
+    public const StateParts ForDoctor = ForPage | StateParts.Overlay | StateParts.OpenPorts | StateParts.Rejections;
 
     private const StateParts Common =
         ForRepair | StateParts.Etcd | StateParts.History | StateParts.Objects | StateParts.Certificates | StateParts.Work;

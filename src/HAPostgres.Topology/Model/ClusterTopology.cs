@@ -70,7 +70,16 @@ public sealed record ClusterTopology
     public PoolMode PoolModeOf(string role) => Postgres.Roles.FirstOrDefault(r => r.Name == role)?.PoolMode ?? PgBouncer.PoolMode;
 
     /// <summary>As <see cref="PgBouncerTopology.ClientPoolSize"/>, for one role.</summary>
-    public int ClientPoolSizeOf(string role) => PgBouncer.ClientPoolSizeIn(PoolModeOf(role), PgBouncer.PoolConnectionsOf(role));
+    public int ClientPoolSizeOf(string role)
+    {
+        int pool = (PgBouncer.PoolsOf(role) is null ? PgBouncer.SessionPoolSize : null) ?? PgBouncer.PoolConnectionsOf(role);
+        int? limit = Postgres
+            .Databases.Where(d => d.Owner == role || d.Grants.Any(g => g.Role == role))
+            .Select(static d => d.ConnectionLimit)
+            .Append(Postgres.Roles.FirstOrDefault(r => r.Name == role)?.ConnectionLimit)
+            .Min();
+        return PgBouncer.ClientPoolSizeIn(PoolModeOf(role), Math.Min(pool, limit / Math.Max(1, PgBouncer.Hosts.Count) ?? pool));
+    }
 
     /// <summary>Whether a client of the pool may keep a server connection for as long as it stays.</summary>
     public bool PoolsSessions => PgBouncer.PoolMode == PoolMode.Session || Postgres.Roles.Any(static r => r.PoolMode == PoolMode.Session);

@@ -34,11 +34,17 @@ public sealed record HAProxyTopology
     /// <summary>Connections of one proxy, shared out by <see cref="PoolConnections"/> and <see cref="PortConnections"/>.</summary>
     public required int MaxConnections { get; init; }
 
-    /// <summary>Connections that one proxy opens to one member for clients of its published ports.</summary>
+    /// <summary>Connections that one proxy opens to the leader for clients of its published ports.</summary>
     public required int MaxDirectConnections { get; init; }
 
-    /// <summary>Connections that one address may have at once on each of the two published database ports of one proxy.</summary>
+    /// <summary>Connections that one address may have at once on <see cref="PrimaryPort"/> of one proxy.</summary>
     public required int MaxConnectionsPerSource { get; init; }
+
+    /// <summary>Connections that one proxy opens to one replica for clients of <see cref="ReplicasPort"/>.</summary>
+    public required int MaxReplicaConnections { get; init; }
+
+    /// <summary>Connections that one address may have at once on <see cref="ReplicasPort"/> of one proxy.</summary>
+    public required int MaxReplicaConnectionsPerSource { get; init; }
 
     public required Duration ConnectTimeout { get; init; }
 
@@ -59,11 +65,8 @@ public sealed record HAProxyTopology
 
     public required ResourceTopology Resources { get; init; }
 
-    /// <summary>
-    /// How many connections an application keeps open to one of the two published database ports of one proxy at the most, so that a second
-    /// one on the same machine finds as many.
-    /// </summary>
-    public int ClientPoolSize => Math.Max(1, MaxConnectionsPerSource / 2);
+    /// <summary>The size of an application's pool for one of the two published database ports of one proxy.</summary>
+    public int ClientPoolSize => ClientPools.SizeFor(MaxConnectionsPerSource);
 
     /// <summary>Of <see cref="MaxConnections"/>, what each of the two published database ports has for itself: a quarter.</summary>
     public int PortConnections => MaxConnections / 4;

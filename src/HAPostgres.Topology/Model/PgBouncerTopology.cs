@@ -31,6 +31,11 @@ public sealed record PgBouncerTopology
     /// <summary>Server connections, per user and database and pooler.</summary>
     public required int DefaultPoolSize { get; init; }
 
+    /// <summary>
+    /// The size of a pool in session pooling, in place of <see cref="DefaultPoolSize"/>. It is null if the manifest sets that size.
+    /// </summary>
+    public int? SessionPoolSize { get; init; }
+
     /// <summary>Server connections kept open, per user and database and pooler.</summary>
     public required int MinPoolSize { get; init; }
 
@@ -53,13 +58,10 @@ public sealed record PgBouncerTopology
     /// <summary>Start-up parameters that are ignored instead of refused.</summary>
     public required EquatableArray<string> IgnoreStartupParameters { get; init; }
 
-    /// <summary>
-    /// How many pools (pairs of user and database) are in use at once: the pool accepts every database, so the connection
-    /// budget cannot be derived from the declared ones.
-    /// </summary>
+    /// <summary>The number of pools (pairs of user and database) whose connections direct clients cannot take.</summary>
     public required int ExpectedPools { get; init; }
 
-    /// <summary>The pools among them that have a size of their own.</summary>
+    /// <summary>The roles whose pools have their own size.</summary>
     public EquatableArray<RolePools> RolePools { get; init; }
 
     public required Duration ServerIdleTimeout { get; init; }
@@ -79,14 +81,14 @@ public sealed record PgBouncerTopology
 
     public required ResourceTopology Resources { get; init; }
 
-    /// <summary>
-    /// Server connections of one pool at the most. A pool opens one for each connected client, and without clients only
-    /// <see cref="MinPoolSize"/>.
-    /// </summary>
+    /// <summary>The server connections of one expected pool. A session pool can grow to <see cref="SessionPoolSize"/>.</summary>
     public int PoolConnections => Capped(DefaultPoolSize + ReservePoolSize);
 
     /// <summary>As <see cref="PoolConnections"/>, for a pool of this role.</summary>
     public int PoolConnectionsOf(string role) => PoolsOf(role) is { } own ? Capped(own.Size) : PoolConnections;
+
+    /// <summary>The size of a pool in this mode, without the reserve.</summary>
+    internal int SizeIn(PoolMode mode) => (mode == PoolMode.Session ? SessionPoolSize : null) ?? DefaultPoolSize;
 
     /// <summary>Null for a role whose pools have the usual size.</summary>
     internal RolePools? PoolsOf(string role) => RolePools.FirstOrDefault(p => p.Role == role);
@@ -97,30 +99,20 @@ public sealed record PgBouncerTopology
             Math.Min(MaxUserConnections == 0 ? int.MaxValue : MaxUserConnections, Math.Max(MaxClientConnections, MinPoolSize))
         );
 
-    /// <summary>
-    /// How many connections an application keeps open to one pooler at the most, so that a second one of the same role and database finds
-    /// as many. With session pooling each of them holds a server connection, idle or not.
-    /// </summary>
-    public int ClientPoolSize => ClientPoolSizeIn(PoolMode, PoolConnections);
+    /// <summary>The size of an application's pool for one pooler. In session pooling, an idle connection holds a server connection.</summary>
+    public int ClientPoolSize => ClientPoolSizeIn(PoolMode, SessionPoolSize ?? PoolConnections);
 
     internal int ClientPoolSizeIn(PoolMode mode, int connections) =>
-        Math.Max(
-            1,
-            Math.Min(100, (mode == PoolMode.Session ? Math.Min(connections, MaxConnectionsPerSource) : MaxConnectionsPerSource) / 2)
-        );
+        ClientPools.SizeFor(mode == PoolMode.Session ? Math.Min(connections, MaxConnectionsPerSource) : MaxConnectionsPerSource);
 
-    /// <summary>Pools of the usual size.</summary>
-    public int UsualPools => Math.Max(0, ExpectedPools - RolePools.Sum(static p => p.Count));
-
-    /// <summary>Server connections of one pooler at the most.</summary>
-    public int ServerConnections => (UsualPools * PoolConnections) + RolePools.Sum(p => p.Count * Capped(p.Size));
+    /// <summary>The server connections of all expected pools of one pooler.</summary>
+    public int ServerConnections => ExpectedPools * PoolConnections;
 }
 
-/// <summary>The pools of a role that has a size of its own.</summary>
-/// <param name="Role">Its name.</param>
+/// <summary>The pools of a role that has its own size.</summary>
+/// <param name="Role">The role's name.</param>
 /// <param name="Size">Server connections, per database and pooler.</param>
-/// <param name="Count">How many databases it has such a pool for.</param>
-public sealed record RolePools(string Role, int Size, int Count);
+public sealed record RolePools(string Role, int Size);
 
 /// <summary>PgBouncer's <c>pool_mode</c>.</summary>
 public enum PoolMode

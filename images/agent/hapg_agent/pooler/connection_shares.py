@@ -80,12 +80,15 @@ class Budget:
     """
 
     def __init__(self, total: int, declared: dict[str, int]) -> None:
-        """`declared` has the ceiling of each role in the configuration."""
         self.total = total
-        self.declared = declared
         self.recent: dict[str, float] = {}
+        self.declare(declared)
+
+    def declare(self, declared: dict[str, int]) -> None:
+        """`declared` has the ceiling of each role in the configuration."""
+        self.declared = declared
         # A session can keep a borrowed connection indefinitely, so a quarter of an equal share is never lent.
-        floor = max(1, total // (4 * len(declared))) if 0 < len(declared) <= total // 2 else 0
+        floor = max(1, self.total // (4 * len(declared))) if 0 < len(declared) <= self.total // 2 else 0
         self.floors = {name: min(floor, ceiling) for name, ceiling in declared.items()}
 
     def divide(self, roles: Iterable[Role]) -> dict[str, int]:

@@ -6,6 +6,7 @@ import threading
 import time
 from typing import NamedTuple
 
+from hapg_agent.common import tls
 from hapg_agent.pooler.console import Session
 
 PORT = 8441
@@ -29,9 +30,6 @@ class ImportRoute(threading.Thread):
         self.changed = threading.Event()
 
     def run(self) -> None:
-        # Most poolers have no import, and this module would add a fifth to the CPU time of their start.
-        from hapg_agent.common import tls
-
         seen = time.monotonic()
         while True:
             # The service exists only during an import.

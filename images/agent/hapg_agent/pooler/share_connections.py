@@ -10,11 +10,13 @@ import itertools
 import os
 import time
 from collections import Counter
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from hapg_agent.common import service
 from hapg_agent.pooler.connection_shares import Budget, Pool, Role, can_be_listed, pool_cap
 from hapg_agent.pooler.console import Refusal, Session
+from hapg_agent.pooler.pool_entries import Entries, Follower
 
 LIMITED = '/run/pgbouncer/limited.ini'
 # The health check reads its modification time.
@@ -34,10 +36,12 @@ KEEP_EVERY = 15
 
 
 class Configuration:
-    """The rendered pgbouncer.ini, which ends with the section [pgbouncer]."""
+    """The rendered pgbouncer.ini, which ends with the section [pgbouncer], and the entries from Patroni."""
 
-    def __init__(self, text: str) -> None:
-        self.text = text
+    def __init__(self, text: str, entries: Entries | None = None, earlier: Iterable[str] = ()) -> None:
+        """PgBouncer closes the sessions of a database whose entry is removed, so the earlier names keep an entry."""
+        self.text, self.entries = text, entries
+        databases, users = entries or Entries({}, {})
         sections: dict[str, dict[str, str]] = {}
         section: dict[str, str] = {}
         for line in text.splitlines():
@@ -49,7 +53,14 @@ class Configuration:
         self.settings = sections['pgbouncer']
         self.lookups = sections.get('users', {}).get(PGBOUNCER, '')
         self.users = {
-            name: dict(pair.split('=') for pair in value.split()) for name, value in sections.get('users', {}).items() if name != PGBOUNCER
+            name: dict(pair.split('=') for pair in value.split())
+            for name, value in (users | sections.get('users', {})).items()
+            if name != PGBOUNCER
+        }
+        routes = sections.get('databases', {})
+        self.databases = {
+            name: value if value.startswith('host=') else f"{routes.get(name) or routes['*']} {value}"
+            for name, value in (dict.fromkeys(earlier, '') | databases).items()
         }
 
     def number(self, role: str, key: str) -> int:
@@ -57,6 +68,10 @@ class Configuration:
 
     def ceiling(self, role: str) -> int:
         return self.number(role, 'max_user_connections')
+
+    @property
+    def ceilings(self) -> dict[str, int]:
+        return {name: self.ceiling(name) for name in self.users}
 
     def capacity(self, role: str) -> int:
         return min(self.number(role, 'pool_size') + self.number(role, 'reserve_pool_size'), self.number(role, 'max_db_connections'))
@@ -79,7 +94,7 @@ def write(configuration: Configuration, limits: Limits, names: list[str]) -> Non
         lines.append('min_pool_size = 0')
     if limits.close_idle:
         lines.append(f'server_idle_timeout = {INTERVAL}')
-    lines.append('[users]')
+    lines += ['[databases]', *(f'{name} = {value}' for name, value in configuration.databases.items()), '[users]']
     if limits.end_lookups:
         # This is the shortest timeout that a role can have.
         lines.append(f'{PGBOUNCER} = {configuration.lookups} query_timeout=1')
@@ -153,14 +168,19 @@ def run_for(console: Session, command: str, database: str) -> None:
 
 
 class Governor:
-    def __init__(self, configuration: Configuration, budget: Budget) -> None:
-        self.configuration = configuration
-        self.budget = budget
+    def __init__(self, text: str, total: int, follower: Follower) -> None:
+        self.follower = follower
+        self.configuration = Configuration(text, follower.entries)
+        self.budget = Budget(total, self.configuration.ceilings)
         self.applied: Limits | None = None
         self.caps: dict[str, int] = {}
         self.capped_at = self.shortage_at = float('-inf')
 
     def step(self, console: Session) -> None:
+        if (entries := self.follower.entries) != self.configuration.entries:
+            self.configuration = Configuration(self.configuration.text, entries, self.configuration.databases)
+            self.budget.declare(self.configuration.ceilings)
+            self.applied = None
         pools = console.run('SHOW POOLS')
         roles = read_roles(console, self.configuration, pools)
         decision = self.budget.decide(roles)
@@ -176,7 +196,7 @@ class Governor:
         limits = Limits(raised, self.caps, since < SETTLE, since < MINIMUM_SUSPENDED, has_outdated_lookup(console, pools))
         if limits != self.applied:
             self.applied = None
-            write(self.configuration, limits, [role.name for role in roles])
+            write(self.configuration, limits, list(dict.fromkeys([*(role.name for role in roles), *self.configuration.users])))
             console.run('RELOAD')
             self.applied = limits
         for role in roles:
@@ -203,11 +223,10 @@ class Governor:
                 time.sleep(INTERVAL)
 
 
-def prepare(path: str, total: int) -> Governor:
+def prepare(path: str, total: int, follower: Follower) -> Governor:
     """Writes the initial limits, unless an earlier process has written limits."""
     with open(path, encoding='utf-8') as file:
-        configuration = Configuration(file.read())
-    budget = Budget(total, {name: configuration.ceiling(name) for name in configuration.users})
+        governor = Governor(file.read(), total, follower)
     if not os.path.exists(LIMITED):
-        write(configuration, Limits(budget.divide([]), {}), list(configuration.users))
-    return Governor(configuration, budget)
+        write(governor.configuration, Limits(governor.budget.divide([]), {}), list(governor.configuration.users))
+    return governor

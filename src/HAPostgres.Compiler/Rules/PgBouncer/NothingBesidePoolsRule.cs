@@ -17,7 +17,7 @@ internal sealed class NothingBesidePoolsRule : Rule
                     $"{PoolBudgetRule.Sum(context.Topology, budget)}, which leaves {left} of max_connections "
                     + $"{budget.MaxConnections} - {budget.Reserved} reserved. HAPostgres budgets {ConnectionBudget.Direct} for direct "
                     + $"clients, Patroni and monitoring. {PoolBudgetRule.Remedy(fix, context.Topology, budget)}",
-                PoolBudgetRule.Paths(context)
+                PoolBudgetRule.Paths
             );
     }
 }

@@ -15,20 +15,16 @@ internal sealed class PoolBudgetRule : Rule
                     $"{Sum(context.Topology, budget)}, but only max_connections {budget.MaxConnections} - {budget.Reserved} "
                     + $"reserved = {free} are available. The pools cannot reach their configured sizes. "
                     + $"{Remedy(fix, context.Topology, budget)}",
-                Paths(context)
+                Paths
             );
     }
 
-    public static string[] Paths(RuleContext context) =>
+    public static string[] Paths { get; } =
         [
             "pgbouncer.defaultPoolSize",
             "pgbouncer.expectedPools",
             "pgbouncer.reservePoolSize",
             "pgbouncer.maxDatabaseConnections",
-            .. context
-                .Topology.Postgres.Roles.Select(static (role, i) => (role.Name, Path: $"postgres.roles[{i}].poolSize"))
-                .Where(r => context.Topology.PgBouncer.PoolsOf(r.Name) is not null)
-                .Select(static r => r.Path),
             "postgres.parameters.max_connections",
         ];
 
@@ -38,15 +34,12 @@ internal sealed class PoolBudgetRule : Rule
         PgBouncerTopology pool = topology.PgBouncer;
         int perPooler = budget.Pooled / Math.Max(1, pool.Hosts.Count);
         string pools =
-            $"{Count(pool.UsualPools, "pool")} x "
+            $"{Count(pool.ExpectedPools, "pool")} x "
             + $"{pool.PoolConnections} (defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize "
             + $"{pool.ReservePoolSize}{Cap(pool)})";
-        IEnumerable<string> ofRoles = pool.RolePools.Select(p => $"{p.Count} x {pool.PoolConnectionsOf(p.Role)} (poolSize of {p.Role})");
         string each =
             perPooler == pool.ServerConnections
-                ? pool.RolePools.Count == 0
-                    ? pools
-                    : $"({string.Join(" + ", ofRoles.Prepend(pools))})"
+                ? pools
                 : $"{perPooler} (for {Count(pool.ExpectedPools, "pool")}, capped by maxUserConnections {pool.MaxUserConnections} or "
                     + $"maxDatabaseConnections {pool.MaxDatabaseConnections})";
         return $"{Count(pool.Hosts.Count, "pooler")} x {each} = {budget.Pooled} server connections";
@@ -57,13 +50,11 @@ internal sealed class PoolBudgetRule : Rule
     {
         PgBouncerTopology pool = topology.PgBouncer;
         int enough = budget.Pooled + budget.Reserved + ConnectionBudget.Direct;
-        int usual = pool.Hosts.Count * pool.UsualPools;
-        int ofRoles = pool.Hosts.Count * (pool.ServerConnections - (pool.UsualPools * pool.PoolConnections));
-        int size = ((budget.Available - ofRoles) / Math.Max(1, usual)) - pool.ReservePoolSize;
+        int size = (budget.Available / Math.Max(1, pool.Hosts.Count * pool.ExpectedPools)) - pool.ReservePoolSize;
         // If the reserve does not fit, the pools get all available connections.
         int whole = size + pool.ReservePoolSize;
         return fix.OneOf(
-            usual == 0 || whole <= 0 ? null
+            whole <= 0 ? null
                 : size > 0 ? fix.Change("lower", "pgbouncer.defaultPoolSize", size)
                 : whole >= pool.DefaultPoolSize ? fix.Change("lower", "pgbouncer.reservePoolSize", whole - pool.DefaultPoolSize)
                 : $"{fix.Change("lower", "pgbouncer.defaultPoolSize", whole)} and "

@@ -10,13 +10,25 @@ internal sealed class UnreachablePoolSizeRule : Rule
         PgBouncerTopology pool = context.Topology.PgBouncer;
         EquatableArray<RoleTopology> roles = context.Topology.Postgres.Roles;
         int users = Math.Max(1, roles.Count);
+        int ofRole = new PoolerLimits(context.Topology).OfAnyRole;
         bool reported =
             context.Manifest.PgBouncer.DefaultPoolSize is not null
             && CheckSize("defaultPoolSize", pool.DefaultPoolSize, "pgbouncer.defaultPoolSize");
         for (int i = 0; i < roles.Count; i++)
         {
-            if (pool.PoolsOf(roles[i].Name) is { } own)
-                CheckSize($"the poolSize of {own.Role}", own.Size, $"postgres.roles[{i}].poolSize");
+            if (pool.PoolsOf(roles[i].Name) is not { } own)
+                continue;
+            string path = $"postgres.roles[{i}].poolSize";
+            CheckSize($"the poolSize of {own.Role}", own.Size, path);
+            // HAPG3042 covers a role with a connection limit.
+            if (roles[i].ConnectionLimit is null && pool.PoolConnectionsOf(own.Role) > ofRole)
+                context.Report(
+                    Descriptor,
+                    fix =>
+                        $"the poolSize of {own.Role} is {own.Size}, but max_connections leaves one role only {ofRole} connections on "
+                        + $"each pooler. Lower the poolSize to {fix.Set(path, ofRole)}, or raise max_connections",
+                    path
+                );
         }
         if (
             !reported

@@ -17,7 +17,7 @@ internal sealed class MemoryBudgetRule : Rule
     {
         ByteSize limit = context.Memory.Limit;
         // The part that is furthest above what the defaults give it comes first.
-        Part[] parts = [.. Parts(context.Topology).OrderByDescending(p => p.Term.Size.Bytes - (limit * p.Sixteenths / 16).Bytes)];
+        Part[] parts = [.. Parts(context).OrderByDescending(p => p.Term.Size.Bytes - (limit * p.Sixteenths / 16).Bytes)];
         // What all follows from a small limit is no mistake.
         if (!parts.SelectMany(static p => p.Term.Paths).Any(context.States))
             return;
@@ -86,15 +86,16 @@ internal sealed class MemoryBudgetRule : Rule
 
     /// <summary>False where PostgreSQL does not even start.</summary>
     public static bool Exceeds(RuleContext context) =>
-        context.Memory.IsExceededBy(new(Parts(context.Topology).Sum(static p => p.AtOnce.Bytes)))
+        context.Memory.IsExceededBy(new(Parts(context).Sum(static p => p.AtOnce.Bytes)))
         && !TooManyProcessesRule.Of(context.Topology.Postgres)
         && !SharedMemoryRule.Exceeds(context);
 
     private static ByteSize Total(IEnumerable<Part> parts) =>
         parts.Aggregate(default(ByteSize), static (sum, part) => sum + part.Term.Size);
 
-    private static IEnumerable<Part> Parts(ClusterTopology topology)
+    private static IEnumerable<Part> Parts(RuleContext context)
     {
+        ClusterTopology topology = context.Topology;
         PostgresTopology postgres = topology.Postgres;
         int slots = topology.Patroni.Slots.Count(static s => s.Database is not null);
         yield return Sized("shared_buffers", postgres.Memory("shared_buffers", ByteSize.FromMegabytes(128)), 1, 4);
@@ -112,7 +113,8 @@ internal sealed class MemoryBudgetRule : Rule
         };
         if (own)
             yield return Sized("maintenance_work_mem", maintenance, 1, 1);
-        int connections = postgres.Number("max_connections", 100);
+        // The default of max_connections is sized for sessions that are mostly idle.
+        int connections = context.States("postgres.parameters.max_connections") ? postgres.Number("max_connections", 100) : UsualConnections;
         Part sessions = Sessions(postgres, connections);
         yield return sessions with
         {
@@ -186,7 +188,7 @@ internal sealed class MemoryBudgetRule : Rule
 
     /// <summary>PostgreSQL's own defaults, and the least that HAPostgres gives.</summary>
     private const int UsualWorkers = 3,
-        UsualConnections = 200;
+        UsualConnections = Resolving.ParameterDefaults.BusySessions;
 
     private const string Defaults = " to use the defaults";
 
