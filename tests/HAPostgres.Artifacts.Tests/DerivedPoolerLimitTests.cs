@@ -1,71 +1,67 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 
 namespace HAPostgres.Artifacts.Tests;
 
 /// <summary>The limits that are derived for the poolers, as they appear in the rendered files.</summary>
 public class DerivedPoolerLimitTests
 {
-    [Fact]
-    public void The_example_role_can_use_all_expected_pools()
-    {
-        Assert.Equal(150, Total(Example.Topology));
-        Assert.Contains("\nmax_user_connections = 150\n", Example.Text("pgbouncer/pgbouncer.ini"), StringComparison.Ordinal);
-    }
-
     [Theory]
-    [InlineData(""" "postgres": { "roles": ["app"] } """, 48, 39)]
-    [InlineData(""" "postgres": { "roles": ["app"] }, "pgbouncer": { "maxUserConnections": 30 } """, 48, 30)]
-    [InlineData(""" "postgres": { "roles": ["app"] }, "haproxy": { "maxDirectConnections": 30 } """, 28, 28)]
-    [InlineData(""" "postgres": { "roles": [{ "name": "app", "connectionLimit": 75 }] } """, 48, 25)]
-    [InlineData(""" "postgres": { "roles": [{ "name": "app", "connectionLimit": 100 }] } """, 48, 30)]
-    [InlineData(""" "postgres": { "roles": [{ "name": "app", "connectionLimit": 2 }] } """, 48, 1)]
-    [InlineData(""" "postgres": { "roles": ["app"], "parameters": { "max_connections": 50 } } """, 9, 9)]
-    public void The_limits_follow_from_the_manifest(string settings, int total, int ofRole)
+    [InlineData(""" "postgres": { "roles": ["app"] } """, 150, 124, 124)]
+    [InlineData(""" "postgres": { "roles": ["app"] }, "pgbouncer": { "poolMode": "transaction" } """, 150, 124, 20)]
+    [InlineData(""" "postgres": { "roles": ["app"] }, "pgbouncer": { "defaultPoolSize": 20 } """, 150, 124, 20)]
+    [InlineData(""" "postgres": { "roles": ["app"] }, "pgbouncer": { "maxUserConnections": 30 } """, 150, 30, 30)]
+    [InlineData(""" "postgres": { "roles": ["app"] }, "haproxy": { "maxDirectConnections": 100 } """, 92, 92, 92)]
+    [InlineData(""" "postgres": { "roles": ["app"], "parameters": { "max_connections": 200 } } """, 48, 39, 39)]
+    [InlineData(""" "postgres": { "roles": ["app"], "parameters": { "max_connections": 50 } } """, 9, 9, 9)]
+    public void The_limits_follow_from_the_manifest(string settings, int total, int ofRole, int ofPool)
     {
         ClusterTopology topology = Compile(settings);
         var budget = ConnectionBudget.Of(topology);
+        string configuration = Example.Text("pgbouncer/pgbouncer.ini", topology);
 
         Assert.Equal(total, Total(topology));
-        Assert.Contains(
-            topology.Postgres.Roles[0].ConnectionLimit is null
-                ? $"\nmax_user_connections = {ofRole}\n"
-                : $"\napp = max_user_connections={ofRole}\n",
-            Example.Text("pgbouncer/pgbouncer.ini", topology),
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"\nmax_user_connections = {ofRole}\n", configuration, StringComparison.Ordinal);
+        Assert.Contains($"\ndefault_pool_size = {ofPool}\n", configuration, StringComparison.Ordinal);
         Assert.InRange(3 * total, budget.Pooled, budget.Available);
     }
 
-    [Fact]
-    public void A_new_role_does_not_change_the_pooler_service()
-    {
-        static string Pooler(string roles)
-        {
-            ClusterTopology topology = Compile($$""" "postgres": { "roles": [{{roles}}] } """);
-            return $"{Example.Stack(topology)["services"]["pgbouncer"]}{Example.Text("pgbouncer/pgbouncer.ini", topology)}";
-        }
+    [Theory]
+    [InlineData(75, 25)]
+    [InlineData(100, 30)]
+    [InlineData(2, 1)]
+    public void The_poolers_share_the_connection_limit_of_a_role(int limit, int share) =>
+        Assert.Equal(
+            [("app", $"max_user_connections={share}")],
+            new PoolerSettings(Compile($$""" "postgres": { "roles": [{ "name": "app", "connectionLimit": {{limit}} }] } """)).DynamicUsers
+        );
 
-        Assert.Equal(Pooler("\"app\""), Pooler("\"app\", \"reports\""));
-        Assert.NotEqual(Pooler("\"app\""), Pooler("""{ "name": "app", "connectionLimit": 90 }"""));
+    [Theory]
+    [InlineData("session", "transaction", 20)]
+    [InlineData("transaction", "session", 124)]
+    public void A_role_with_another_mode_gets_the_pool_size_of_that_mode(string usual, string own, int size)
+    {
+        string settings = $$"""
+            "pgbouncer": { "poolMode": "{{usual}}" }, "postgres": { "roles": [{ "name": "app", "poolMode": "{{own}}" }] }
+            """;
+
+        Assert.Contains($"app = pool_mode={own} pool_size={size} max_user_connections=124", new PoolerSettings(Compile(settings)).Users);
     }
 
     [Fact]
     public void A_database_with_a_connection_limit_has_it_in_its_pool_and_its_read_pool()
     {
-        string configuration = Example.Text(
-            "pgbouncer/pgbouncer.ini",
-            Compile(
-                """
-                "pgbouncer": { "readPools": true }, "postgres": { "roles": ["app"],
-                  "databases": [{ "name": "large", "owner": "app" }, { "name": "small", "owner": "app", "connectionLimit": 90 }] }
-                """
-            )
+        ClusterTopology topology = Compile(
+            """
+            "pgbouncer": { "readPools": true }, "postgres": { "roles": ["app"],
+              "databases": [{ "name": "large", "owner": "app" }, { "name": "small", "owner": "app", "connectionLimit": 90 }] }
+            """
         );
 
         Assert.Equal(
-            ["small", "small_replicas"],
-            Regex.Matches(configuration, @"(?m)^(\S+) = host=.* max_db_connections=30$").Select(static m => m.Groups[1].Value)
+            [("large_replicas", false), ("small", true), ("small_replicas", true)],
+            new PoolerSettings(topology).DynamicDatabases.Select(static d =>
+                (d.Name, d.Settings.EndsWith("max_db_connections=30", StringComparison.Ordinal))
+            )
         );
     }
 

@@ -5,18 +5,59 @@ namespace HAPostgres;
 /// <summary>Limits that are derived keep everybody's connections apart, whatever the sizes.</summary>
 public class ConnectionLimitTests
 {
-    [Fact]
-    public void A_plain_cluster_gets_limits_that_add_up()
-    {
-        ClusterTopology topology = Compile("");
+    [Theory]
+    [InlineData("2GB", 3, 400)]
+    [InlineData("4GB", 1, 600)]
+    [InlineData("4GB", 3, 600)]
+    [InlineData("4GB", 5, 850)]
+    [InlineData("8GB", 3, 1250)]
+    [InlineData("256GB", 3, 2000)]
+    public void Max_connections_follows_the_memory(string memory, int hosts, int expected) =>
+        Assert.Equal(expected, ConnectionBudget.Of(Sized(memory, hosts)).MaxConnections);
 
-        // max_connections 200; 3 poolers x 25; 3 + 10 reserved; 5 of Patroni: 107 are left for three proxies.
-        Assert.Equal("10", topology.Postgres.FindParameter("reserved_connections")?.Value);
-        Assert.Equal(35, topology.HAProxy.MaxDirectConnections);
-        Assert.Equal(17, topology.HAProxy.MaxConnectionsPerSource);
-        Assert.Equal(75 + 53, ConnectionBudget.Of(topology).LimitOf(topology.Postgres.Roles[0]));
-        Assert.Equal(5000, topology.PgBouncer.MaxConnectionsPerSource);
+    [Theory]
+    [InlineData("4GB", 1)]
+    [InlineData("4GB", 3)]
+    [InlineData("4GB", 4)]
+    [InlineData("4GB", 5)]
+    [InlineData("32GB", 7)]
+    public void One_address_gets_100_connections_on_each_port_and_leaves_some_for_others(string memory, int hosts)
+    {
+        ClusterTopology topology = Sized(memory, hosts);
+        (HAProxyTopology proxy, PgBouncerTopology pool) = (topology.HAProxy, topology.PgBouncer);
+        int ofRole = ConnectionBudget.Of(topology).PerRole;
+
+        Assert.InRange(proxy.MaxConnectionsPerSource, 100, proxy.MaxDirectConnections - 10);
+        Assert.InRange(proxy.MaxReplicaConnectionsPerSource, 100, proxy.MaxReplicaConnections - 10);
+        Assert.InRange(pool.MaxConnectionsPerSource, 100, pool.SessionPoolSize!.Value - 8);
+        Assert.InRange(pool.SessionPoolSize.Value, 100, Math.Min(pool.MaxDatabaseConnections, new PoolerLimits(topology).OfAnyRole));
+        Assert.InRange(hosts * proxy.MaxConnectionsPerSource, 100, ofRole - 10);
+        Assert.InRange(hosts * pool.MaxConnectionsPerSource, 100, ofRole - 100);
+        Assert.Equal((100, 100), (proxy.ClientPoolSize, topology.ClientPoolSizeOf("app")));
     }
+
+    [Theory]
+    [InlineData("false", 194)]
+    [InlineData("true", 169)]
+    public void Only_read_pools_take_connections_of_the_replicas(string readPools, int expected)
+    {
+        HAProxyTopology proxy = Compile($$""" "pgbouncer": { "readPools": {{readPools}} } """).HAProxy;
+
+        Assert.Equal((169, expected), (proxy.MaxDirectConnections, proxy.MaxReplicaConnections));
+    }
+
+    [Theory]
+    [InlineData(""" "pgbouncer": { "poolMode": "transaction" } """)]
+    [InlineData(""" "postgres": { "roles": [{ "name": "app", "poolMode": "transaction" }] } """)]
+    public void An_address_can_have_many_clients_in_transaction_pooling(string sections) =>
+        Assert.Equal(5000, Compile(sections).PgBouncer.MaxConnectionsPerSource);
+
+    [Theory]
+    [InlineData(""" "roles": [{ "name": "app", "connectionLimit": 90 }] """, 15)]
+    [InlineData(""" "roles": ["app"], "databases": [{ "name": "shop", "connectionLimit": 120 }] """, 20)]
+    [InlineData(""" "roles": [{ "name": "app", "poolSize": 10 }] """, 5)]
+    public void The_pool_of_an_application_fits_into_the_limits_of_its_sessions(string postgres, int expected) =>
+        Assert.Equal(expected, Compile($$""" "postgres": { {{postgres}} } """).ClientPoolSizeOf("app"));
 
     [Fact]
     public void Postgresql_15_has_no_reserve_but_the_superusers() =>
@@ -57,6 +98,13 @@ public class ConnectionLimitTests
             "2",
             Compile(""" "postgres": { "parameters": { "max_connections": 100 } } """).Postgres.FindParameter("reserved_connections")?.Value
         );
+
+    private static ClusterTopology Sized(string memory, int hosts)
+    {
+        var list = Enumerable.Range(1, hosts).Select(i => $$"""{ "name": "db{{i}}", "memory": "{{memory}}", "cpus": 2 }""");
+        string loss = hosts == 1 ? """, "objectives": { "dataLoss": "some" }""" : "";
+        return Samples.Compile($$"""{ "name": "orders", "hosts": [{{string.Join(',', list)}}]{{loss}} }""").Topology!;
+    }
 
     private static ClusterTopology Compile(string sections)
     {

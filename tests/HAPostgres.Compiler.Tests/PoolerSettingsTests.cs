@@ -9,7 +9,7 @@ public class PoolerSettingsTests
     [InlineData("\"pgbouncer\": { \"maxPreparedStatements\": 0 }")]
     [InlineData("\"pgbouncer\": { \"poolMode\": \"transaction\", \"maxPreparedStatements\": 1 }")]
     [InlineData("\"pgbouncer\": { \"maxUserConnections\": 0 }")]
-    [InlineData("\"pgbouncer\": { \"expectedPools\": 1 }")]
+    [InlineData("\"pgbouncer\": { \"expectedPools\": 1 }, \"postgres\": { \"databases\": [\"x\", \"y\"] }")]
     [InlineData("\"pgbouncer\": { \"expectedPools\": 2, \"readPools\": true }")]
     [InlineData(
         "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": "
@@ -29,8 +29,6 @@ public class PoolerSettingsTests
     public void What_is_right_is_left_in_peace(string section) => Assert.Empty(Compile(section).Diagnostics);
 
     [Theory]
-    [InlineData("HAPG4009", "\"pgbouncer\": { \"expectedPools\": 1 }, \"postgres\": { \"databases\": [\"x\", \"y\"] }")]
-    [InlineData("HAPG4009", "\"pgbouncer\": { \"expectedPools\": 1, \"readPools\": true }")]
     [InlineData("HAPG4012", "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"version\": 15 }")]
     [InlineData(
         "HAPG4012",

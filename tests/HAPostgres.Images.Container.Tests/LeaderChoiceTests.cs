@@ -136,6 +136,25 @@ public class LeaderChoiceTests
         Assert.Equal($"old 127.0.0.2\n{answer}\n", output);
     }
 
+    [Fact]
+    public async Task An_address_at_its_limit_is_rejected_and_logged()
+    {
+        int limit = Example.Topology.HAProxy.MaxConnectionsPerSource;
+
+        string output = await RunAsync(
+            $$"""
+            until (: </dev/tcp/127.0.0.1/5000) 2>/dev/null; do sleep 0.1; done
+            until grep --quiet source-limit /tmp/log; do
+              (for i in {0..{{limit}}}; do exec {held}<>/dev/tcp/127.0.0.1/5000; done; sleep 1) 2>/dev/null
+            done
+            grep --max-count=1 '^source-limit' /tmp/log
+            """,
+            $"-f {RenderedProxy.Scripts}"
+        );
+
+        Assert.StartsWith("source-limit: 127.0.0.1 has reached the limit of primary-clients ", output, StringComparison.Ordinal);
+    }
+
     private static async Task<string> RunAsync(string script, string options = "")
     {
         // Without TLS and the swarm's names.

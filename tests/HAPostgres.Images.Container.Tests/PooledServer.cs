@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace HAPostgres.Images.Tests;
@@ -5,6 +6,9 @@ namespace HAPostgres.Images.Tests;
 /// <summary>The image's PgBouncer with a manifest's configuration, before a PostgreSQL of the manifest's version.</summary>
 internal static class PooledServer
 {
+    /// <summary>The file in which a pooler keeps the dynamic configuration. These tests have no Patroni that could serve it.</summary>
+    public const string PoolEntries = "/run/pgbouncer/pools.json";
+
     /// <summary>
     /// <c>own</c>: asks PostgreSQL as the superuser. <c>ask DATABASE [CONNECTION PARAMETER]...</c>: asks as the role "app" through the
     /// pool.
@@ -25,6 +29,9 @@ internal static class PooledServer
     /// <summary>The variable with which the stack limits a pooler's server connections, as NAME=VALUE.</summary>
     public static string TotalOf(ClusterTopology topology) => $"HAPG_MAX_SERVER_CONNECTIONS={new PoolerLimits(topology).Total}";
 
+    /// <summary>The content of <see cref="PoolEntries"/>.</summary>
+    public static string EntriesOf(ClusterTopology topology) => JsonSerializer.Serialize(RenderedStack.Of(topology).Dynamic);
+
     /// <param name="variables">NAME=VALUE, for the pooler.</param>
     /// <returns>What the script has said.</returns>
     public static async Task<string> Run(ClusterTopology topology, string script, params string[] variables)
@@ -37,6 +44,7 @@ internal static class PooledServer
             .Replace("server_tls_sslmode = verify-full", "server_tls_sslmode = disable", StringComparison.Ordinal);
         Assert.NotEqual(configuration, direct);
         pool["/etc/pgbouncer/pgbouncer.ini"] = direct;
+        pool[PoolEntries] = EntriesOf(topology);
         await using Companion pooler = await Companion.Start(
             $"hapostgres/pgbouncer:{ProductVersion.Text}",
             pool,

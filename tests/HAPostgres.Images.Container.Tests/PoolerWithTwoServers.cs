@@ -108,6 +108,7 @@ internal static class PoolerWithTwoServers
         Dictionary<string, string> pool = new(files)
         {
             ["/etc/pgbouncer/pgbouncer.ini"] = $"{Example.Text("pgbouncer/pgbouncer.ini", topology)}\n{setting}\n",
+            [PooledServer.PoolEntries] = PooledServer.EntriesOf(topology),
         };
         await using Companion pooler = await Companion.Start(
             $"hapostgres/pgbouncer:{ProductVersion.Text}",

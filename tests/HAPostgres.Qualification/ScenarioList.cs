@@ -75,6 +75,7 @@ internal static class ScenarioList
                 new ChangeDataCapture(),
                 new OldImagesDeleted(),
                 new ApplicationFaults(),
+                new PoolsAdded(),
                 new EtcdOverlayCut(),
                 new EngineRestartAfterEtcdTasksReplaced(),
                 new TaskWithoutName(),

@@ -16,7 +16,7 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
     public async Task Clients_of_one_address_that_never_log_in_keep_nobody_from_any_port(bool halfOpen)
     {
         await using LabAddresses addresses = await LabAddresses.Add(Lab, 1);
-        await using Flood flood = Flood.Start(addresses.All, EveryPort(), count: 100, halfOpen);
+        await using Flood flood = Flood.Start(addresses.All, EveryPort(), count: 150, halfOpen);
         await flood.Established;
 
         for (int round = 0; round < 3; round++)

@@ -6,6 +6,36 @@ namespace HAPostgres.Pages;
 /// <summary>What is derived from the sizes of hosts, for three of them.</summary>
 internal static class SizingPage
 {
+    private const string OfAddress = "half of that, or up to 110 if that leaves a seventh";
+
+    private static readonly (string Limit, string Formula, Func<ClusterTopology, int> Value)[] s_limits =
+    [
+        ("One role, on each member", "four fifths of the usable connections", static c => ConnectionBudget.Of(c).PerRole),
+        (
+            "One proxy to the leader",
+            "the usable connections without the expected pools, divided by the number of proxies",
+            static c => c.HAProxy.MaxDirectConnections
+        ),
+        ("One address on port 5000 of one host", OfAddress, static c => c.HAProxy.MaxConnectionsPerSource),
+        (
+            "One proxy to each replica",
+            "the usable connections, divided by the number of proxies; with read pools, as for the leader",
+            static c => c.HAProxy.MaxReplicaConnections
+        ),
+        ("One address on port 5001 of one host", OfAddress, static c => c.HAProxy.MaxReplicaConnectionsPerSource),
+        (
+            "One pooler",
+            "the expected pools and three quarters of the other usable connections, divided by the number of poolers",
+            static c => new PoolerLimits(c).Total
+        ),
+        (
+            "One role or pool on one pooler",
+            "four fifths of the role's limit, divided by the number of poolers",
+            static c => new PoolerLimits(c).OfAnyRole
+        ),
+        ("One address on port 6432 of one host", $"{OfAddress}; at least 100", static c => c.PgBouncer.MaxConnectionsPerSource),
+    ];
+
     public static string Write()
     {
         (string Title, string Host)[] hosts =
@@ -92,38 +122,39 @@ internal static class SizingPage
             """
 
             If you set `max_connections`, `max_wal_size`, `max_worker_processes` or `max_parallel_workers`, the dependent values change too.
-            By default, `max_connections` is sized to fit the [PgBouncer pools](settings.md#pgbouncer). If the pools cannot fit, the
-            compiler reports [HAPG4001](rules/HAPG4001.md).
 
             ## Server connections
 
-            Each pooler limits its total server connections across all roles and databases. If it reaches that total,
-            [clients wait](pooling.md#many-databases-or-roles). The compiler derives the limits below. If they change, `deploy` restarts
-            the poolers. It also restarts the proxies if the default of `haproxy.maxDirectConnections` changes with them.
+            The limits follow from `max_connections` and the number of hosts. They do not depend on the number of roles or databases. If a
+            deployment lowers one, `plan` names it. The table shows a cluster with three hosts and session pooling.
 
-            | Limit per pooler | Formula | Default manifest | Example `cluster.hapg.json` |
-            |---|---|---|---|
-            | all roles together | the expected pools, plus a share of the connections that direct clients can spare | 48 | 150 |
-            | one role | its `connectionLimit` / poolers, at most the total and `maxUserConnections`; an undeclared role gets the default | 39 | 150 |
-            | one database | `maxDatabaseConnections`, at most its `connectionLimit` / poolers | 100 | 100 |
-            | password lookups | fixed, in addition to the total | 2 | 2 |
 
-            The connections outside the expected pools are available on ports 5000 and 5001. The pools can grow into them, but leave a
-            quarter of them and at least 30. If fewer than 30 exist, the pools do not grow. If `haproxy.maxDirectConnections` is below its
-            default, the pools leave all connections that the proxies may open. The pools also leave up to 10 connections of a role's
-            `connectionLimit`, if the limit exceeds the role's pools by that much.
+            """.ReplaceLineEndings("\n")
+        );
+        page.Append($"| Limit | Formula | {string.Join(" | ", hosts.Select(static h => h.Title))} |\n|---|---|---|---|---|\n");
+        foreach ((string limit, string formula, Func<ClusterTopology, int> value) in s_limits)
+            page.Append($"| {limit} | {formula} | {string.Join(" | ", clusters.Select(value))} |\n");
+        page.Append(
+            """
 
-            To raise the total, raise `pgbouncer.expectedPools` or `max_connections`. `doctor` warns if a member, a role or a database
-            uses more than 90 % of its connection limit, and
-            [names the holders](troubleshooting.md#the-cluster-runs-but-applications-cannot-work).
+            The usable connections are `max_connections` without PostgreSQL's reserves and five connections for Patroni. The
+            expected pools are `pgbouncer.expectedPools` pools of 25 connections on each pooler, or of the size that the manifest sets. If
+            they do not fit, the default of `max_connections` rises to at most 500, and the compiler then reports
+            [HAPG4001](rules/HAPG4001.md).
 
-            PostgreSQL can still reject a connection in these cases:
+            A proxy rejects a client at its limits. In a pooler, [clients wait](pooling.md#many-databases-or-roles) for a server connection.
+            If the manifest sets the `connectionLimit` of a role or database, each pooler gets an equal share of it. The pools leave up to
+            10 connections of a role's limit for direct clients, if the limit exceeds the role's pools by that much.
 
-            - Direct clients use more connections than the pools leave, while the pools are full. Lower `haproxy.maxDirectConnections` to
-              prevent this.
+            The pools and the direct clients share the leader's connections, so they cannot all reach their limits at the same time.
+            PostgreSQL then rejects further logins. It can also reject a login of a pooler in these cases:
+
             - More roles are active on one pooler than its total allows. PgBouncer always lets a role open one connection.
             - A connection limit is lower than the number of poolers, or was set with SQL instead of the manifest.
             - A custom `pgbouncer.image` does not run `share-connections`. Each role is then limited, but the sum of the roles is not.
+
+            To raise all limits, raise `max_connections` or the memory. `doctor`
+            [names the limit](troubleshooting.md#the-cluster-runs-but-applications-cannot-work) at which clients are rejected.
 
             """.ReplaceLineEndings("\n")
         );

@@ -10,7 +10,6 @@ internal sealed class RejectionRules(ClusterTopology manifest, ClusterState stat
     private const int NamesShown = 3;
     private const string Fewer = "Lower the applications' pool sizes";
 
-    /// <summary>A rejection is a problem for the first period, and a warning until the end of the second.</summary>
     private static readonly TimeSpan s_current = TimeSpan.FromMinutes(1),
         s_recent = TimeSpan.FromMinutes(10);
 
@@ -41,10 +40,11 @@ internal sealed class RejectionRules(ClusterTopology manifest, ClusterState stat
             ConnectionLimit.Role => ($"the limit of role {names} (connectionLimit)", $"{Fewer}, or raise the role's connectionLimit"),
             _ => ($"the limit of database {names} (connectionLimit)", $"{Fewer}, or raise the database's connectionLimit"),
         };
-        bool isCurrent = State.At - last.At < s_current;
+        // ConnectionRules reports a problem for as long as one of the other limits is reached. It cannot see the clients' addresses.
+        bool isCurrent = last.Limit == ConnectionLimit.Source && State.At - last.At < s_current;
         string what = $"clients were rejected in the last {(isCurrent ? "minute" : "ten minutes")} at {limit}";
         string where = last.Service is ServiceNames.HAProxy or ServiceNames.PgBouncer ? $"{last.Service} on {last.Host}" : last.Service;
         Finding finding = new("clients-rejected", isCurrent ? Severity.Problem : Severity.Warning, where, what) { Subject = last.Host };
-        return finding.Advise($"{remedy} (docs/sizing.md#connections).");
+        return finding.Advise($"{remedy} (docs/sizing.md#server-connections).");
     }
 }

@@ -12,34 +12,29 @@ public sealed class ListedExceptionTests(DeployedCluster cluster)
     [Fact]
     public async Task A_statement_that_is_canceled_while_it_waits_for_a_pooled_connection_runs_later()
     {
-        PgBouncerTopology pooler = cluster.Topology.PgBouncer;
-        Target pool = Target.PortsOf(cluster).Single(p => p.Port == pooler.Port);
+        Target pool = Target.PortsOf(cluster).Single(p => p.Port == cluster.Topology.PgBouncer.Port);
         await pool.Run("CREATE TABLE canceled (id int)");
-        List<Session> holders = [];
+        // A session gets its server connection with its first statement. One address cannot fill the pool, so the test pauses it.
+        await using Session waiting = await pool.Open();
+        await using NpgsqlCommand insert = new("INSERT INTO canceled VALUES (1)", waiting.Connection);
+        Task<int> inserted;
+        await OnConsole(pool, $"PAUSE {Target.Role}");
         try
         {
-            for (int i = 0; i < pooler.DefaultPoolSize + pooler.ReservePoolSize; i++)
-                holders.Add(await pool.Open());
-            // A session gets its server connection with its first statement.
-            await Task.WhenAll(holders.Select(static h => h.Run("SELECT 1"))).WaitAsync(Comparison.Bound, Cancel);
-            await using Session waiting = await pool.Open();
-            await using NpgsqlCommand insert = new("INSERT INTO canceled VALUES (1)", waiting.Connection);
-            Task<int> inserted = insert.ExecuteNonQueryAsync(Cancel);
+            inserted = insert.ExecuteNonQueryAsync(Cancel);
             await LabCluster.Until(() => AClientWaits(pool), "The statement does not wait for a server connection.");
 
             // This call returns after PgBouncer has handled the request.
             insert.Cancel();
-            await holders[0].DisposeAsync();
-
-            Assert.Equal(1, await inserted.WaitAsync(Comparison.Bound, Cancel));
-            Assert.Equal("1", await holders[1].Run("SELECT count(*) FROM canceled"));
         }
         finally
         {
-            foreach (Session holder in holders)
-                await holder.DisposeAsync();
-            await pool.Run("DROP TABLE canceled");
+            await OnConsole(pool, $"RESUME {Target.Role}");
         }
+
+        Assert.Equal(1, await inserted.WaitAsync(Comparison.Bound, Cancel));
+        Assert.Equal("1", await pool.Run("SELECT count(*) FROM canceled"));
+        await pool.Run("DROP TABLE canceled");
     }
 
     /// <summary>Sessions are closed only if Patroni's restart outlasts the proxy's health checks, so the test only reports them.</summary>
@@ -77,19 +72,21 @@ public sealed class ListedExceptionTests(DeployedCluster cluster)
         }
     }
 
-    private async Task<bool> AClientWaits(Target pool)
-    {
-        string console = $"host={pool.Hosts[0]} port={pool.Port} dbname=pgbouncer user={cluster.Topology.Postgres.MonitorUser}";
-        ShellResult clients = await Shell.Run(
-            "psql",
-            ["--no-psqlrc", "--no-align", "--command=SHOW CLIENTS", $"{console} sslmode=verify-full sslrootcert={pool.RootCertificate}"],
-            Comparison.Bound,
-            new Dictionary<string, string> { ["PGPASSWORD"] = LabCluster.Variable("HAPOSTGRES_MONITOR_PASSWORD") }
-        );
-        return clients
-            .Succeeded()
-            .Output.Split('\n')
+    private async Task<bool> AClientWaits(Target pool) =>
+        (await OnConsole(pool, "SHOW CLIENTS"))
+            .Split('\n')
             .Select(static l => l.Split('|'))
             .Any(static c => c.Contains(Target.Role) && c.Contains("waiting"));
+
+    private async Task<string> OnConsole(Target pool, string command)
+    {
+        string console = $"host={pool.Hosts[0]} port={pool.Port} dbname=pgbouncer user={cluster.Topology.PgBouncer.AuthUser}";
+        ShellResult result = await Shell.Run(
+            "psql",
+            ["--no-psqlrc", "--no-align", $"--command={command}", $"{console} sslmode=verify-full sslrootcert={pool.RootCertificate}"],
+            Comparison.Bound,
+            new Dictionary<string, string> { ["PGPASSWORD"] = LabCluster.Variable("PGBOUNCER_AUTH_PASSWORD") }
+        );
+        return result.Succeeded().Output;
     }
 }
