@@ -2,6 +2,7 @@
 # Measures a cluster on the lab under load, and the client; docs/performance.md has what came out.
 #
 #   build/load.sh hops       what each hop costs: pgbench to PostgreSQL itself, through HAProxy, and through PgBouncer
+#   build/load.sh pool-reads COMMIT  reads through PgBouncer, alternating with an earlier commit, in containers without a lab
 #   build/load.sh ways       what other ways through a pooler would gain
 #   build/load.sh commits    what it costs that a commit waits for a replica
 #   build/load.sh archiving  what it costs that WAL is archived
@@ -36,9 +37,11 @@ case ${commands:-$#,${1-}} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,statements | yes) ;;
   1,tenants | 1,tenant-restore | 1,import | 1,large-upgrades | 1,migrations | 1,switchover | 1,browsers) ;;
   1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
+  2,pool-reads) ;;
   *)
-    echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation, upgrade, images," \
-      "statements, tenants, tenant-restore, import, large-upgrades, migrations, switchover, browsers, lost-host, units or contexts" >&2
+    echo "load.sh: specify pool-reads COMMIT, hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation," \
+      "upgrade, images, statements, tenants, tenant-restore, import, large-upgrades, migrations, switchover, browsers," \
+      "lost-host, units or contexts" >&2
     exit 1
     ;;
 esac
@@ -63,6 +66,10 @@ trap clean_up EXIT
 engine=$(build/engine.sh up)
 eval "$engine"
 build/images.sh 17 >&2
+if [[ $1 == pool-reads ]]; then
+  tools/HAPostgres.Load/pool-reads.sh "$2"
+  exit
+fi
 if [[ $1 == statements ]]; then
   docker run --rm --network none --entrypoint bash "hapostgres/patroni:$(build/version.sh)-pg17" \
     -c "$(<tools/HAPostgres.Load/statements.sh)"

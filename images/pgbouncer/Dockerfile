@@ -14,9 +14,12 @@ RUN apt-get update \
 
 FROM with-perl AS preloaded
 
-RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends gcc libc6-dev libc-ares-dev
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends gcc libc6-dev libc-ares-dev libevent-dev libssl-dev
 COPY pgbouncer/*.c /
-RUN gcc -O2 -Wall -Wextra -Werror -shared -fPIC -o /preloaded.so /*.c
+RUN compile='gcc -O2 -Wall -Wextra -Werror -shared -fPIC' \
+ && $compile -o /preloaded.so /hold-clients.c /hosts-file.c /search-path.c /source-limit.c \
+ && $compile -o /message-guard.so /message-guard.c
 
 FROM with-perl
 
@@ -24,17 +27,26 @@ FROM with-perl
 RUN groupadd --system --gid 999 pgbouncer \
  && useradd --system --uid 999 --gid pgbouncer --home-dir /nonexistent --no-create-home --shell /usr/sbin/nologin pgbouncer
 
+# PgBouncer comes from Debian testing, on the image's own mirror. Another package comes from there only if PgBouncer requires that version.
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
- && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends pgbouncer python3-minimal \
+ && sed '/^$/Q; s/^Suites:.*/Suites: forky/' /etc/apt/sources.list.d/debian.sources >/etc/apt/sources.list.d/pgbouncer.sources \
+ && printf 'Package: *\nPin: release n=forky\nPin-Priority: 100\n' >/etc/apt/preferences.d/pgbouncer \
+ && apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends pgbouncer/forky python3-minimal \
  && rm -rf /etc/pgbouncer/* \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
 COPY shared/require-versions.sh /tmp/
-RUN bash /tmp/require-versions.sh pgbouncer 1.24.1 1.25 \
+RUN bash /tmp/require-versions.sh pgbouncer 1.26.1 2 \
  && rm /tmp/require-versions.sh
 
-COPY --from=preloaded /preloaded.so /usr/local/lib/hapostgres/preloaded.so
+# message-guard.so depends on the memory layout of 1.26.1 and 1.26.2.
+COPY --from=preloaded /preloaded.so /message-guard.so /usr/local/lib/hapostgres/
+RUN if dpkg --compare-versions "$(dpkg-query --show --showformat='${Version}' pgbouncer)" ge 1.26.3~; then \
+      rm /usr/local/lib/hapostgres/message-guard.so; \
+    fi
+
 COPY pgbouncer/entrypoint.sh /usr/local/bin/entrypoint
 COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name

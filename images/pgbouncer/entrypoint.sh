@@ -43,7 +43,7 @@ leader=$(sed -n 's/^\* = host=\([^ ]*\).*/\1/p' "$config")
 mapfile -t imports < <(sed -n 's/^[^ ]* = host=\(import\.[^ ]*\).*/\1/p' "$config" | sort -u)
 printf '127.0.0.1 %s\n' "$leader" "${imports[@]}" >/run/pgbouncer/hosts
 # Clients are asked for their passwords; follow-leader, which comes by the socket of this container, is not.
-printf '%s\n' 'local all all trust' 'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf
+printf '%s\n' 'local all pg_unknown reject' 'local all all trust' 'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf
 # PgBouncer replaces this shell, so a subshell restarts the process.
 keep_running() {
   while :; do
@@ -55,5 +55,9 @@ keep_running() {
 rm -f /run/pgbouncer/limited.ini
 read -r -t 60 config < <(keep_running) || fail "hapg_agent.pooler could not write the initial connection limits"
 
+# The configuration tracks search_path only if the server reports it. See search-path.c.
+grep --quiet --extended-regexp '^(track_extra|ignore_startup)_parameters = .*\bsearch_path\b' "$config" || export HAPG_REJECT_SEARCH_PATH=1
+
 # PgBouncer has no limit for the connections of one address; the library counts them by HAPG_MAX_PER_SOURCE, which the stack sets.
-exec env LD_PRELOAD=/usr/local/lib/hapostgres/preloaded.so pgbouncer "$config"
+libraries=(/usr/local/lib/hapostgres/*.so)
+exec env LD_PRELOAD="${libraries[*]}" pgbouncer "$config"

@@ -56,7 +56,7 @@ public partial class HandWrittenStackTests
         Assert.Contains("auth_type = hba\nauth_hba_file = /run/pgbouncer/hba.conf\n", s_pool, StringComparison.Ordinal);
         string entrypoint = File.ReadAllText(Path.Combine(Example.Root, "images/pgbouncer/entrypoint.sh"));
         Assert.Contains("'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf", entrypoint, StringComparison.Ordinal);
-        Assert.Contains("auth_query = SELECT user_name, verifier FROM pgbouncer.user_lookup($1) ", s_pool, StringComparison.Ordinal);
+        Assert.Matches(@"\nauth_query = SELECT .* pgbouncer\.user_lookup\(\$1\) ", s_pool);
         Assert.Contains(" FUNCTION pgbouncer.user_lookup(", s_sql, StringComparison.Ordinal);
         Assert.Contains("AND NOT rolsuper AND NOT rolreplication", s_sql, StringComparison.Ordinal);
     }

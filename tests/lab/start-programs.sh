@@ -42,7 +42,7 @@ case $1 in
     ;;
   pgbouncer)
     printf '[pgbouncer]\nlisten_addr = 127.0.0.1\nauth_type = scram-sha-256\n' >pgbouncer.ini
-    LD_PRELOAD=/usr/local/lib/hapostgres/preloaded.so pgbouncer pgbouncer.ini &
+    LD_PRELOAD=$(echo /usr/local/lib/hapostgres/*.so) pgbouncer pgbouncer.ini &
     await responds 6432 '\x00\x00\x00\x10\x00\x03\x00\x00user\x00x\x00\x00' SCRAM-SHA-256
     grep preloaded.so /proc/$!/maps
     ;;

@@ -39,6 +39,9 @@ LONGEST_HOLD = 6
 # The role and the database of the pool that looks up passwords.
 LOOKUPS = ('pgbouncer', 'postgres')
 
+# The name that auth_query returns for a role that cannot log in. Its pools never have a server connection.
+UNKNOWN_ROLE = 'pg_unknown'
+
 # HAProxy's numbers: of a server that is not used, and of the result of its last check.
 DOWN = '0'
 FAILED, PASSED = '2', '3'
@@ -116,7 +119,7 @@ def without_server(pool: dict[str, str]) -> bool:
 
 
 def read_pools(console: Session) -> dict[tuple[str, str], dict[str, str]]:
-    return {(pool['user'], pool['database']): pool for pool in console.run('SHOW POOLS')}
+    return {(pool['user'], pool['database']): pool for pool in console.run('SHOW POOLS') if pool['user'] != UNKNOWN_ROLE}
 
 
 def log_in(console: Session, names: Container[tuple[str, str]]) -> None:
