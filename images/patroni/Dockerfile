@@ -24,7 +24,7 @@ ARG PG_MAJOR=17
 COPY patroni/source /tmp/source
 RUN bash /tmp/source/configure.sh "${PG_MAJOR}" && rm -r /tmp/source
 
-FROM base AS commit-module
+FROM base AS modules
 ARG PG_MAJOR=17
 
 # The package with the server's headers is only unpacked: installing it would also install LLVM.
@@ -33,9 +33,12 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends gcc libc6-dev \
  && apt-get download "postgresql-server-dev-${PG_MAJOR}" \
  && dpkg --extract ./*.deb .
-COPY patroni/commit/hapostgres_commit.c .
-RUN gcc -O2 -Wall -Werror -D_GNU_SOURCE -fno-strict-aliasing -fwrapv -shared -fPIC \
-      -I "usr/include/postgresql/${PG_MAJOR}/server" -o hapostgres_commit.so hapostgres_commit.c
+COPY patroni/commit/*.c patroni/commit/*.h commit/
+COPY patroni/pooling/*.c patroni/pooling/*.h pooling/
+RUN for module in commit pooling; do \
+      gcc -O2 -Wall -Werror -D_GNU_SOURCE -fno-strict-aliasing -fwrapv -shared -fPIC -Wl,-Bsymbolic \
+        -I "usr/include/postgresql/${PG_MAJOR}/server" -o "hapostgres_$module.so" "$module"/*.c || exit; \
+    done
 
 FROM base
 ARG PG_MAJOR=17
@@ -105,7 +108,7 @@ COPY shared/hold-directory.sh shared/own-name.sh shared/record-usage.sh patroni/
 COPY patroni/replicas/rewind.conf /usr/local/share/hapostgres/
 COPY patroni/commit/patroni.yml /etc/patroni/05-commit-module.yml
 COPY patroni/election.yml /etc/patroni/06-election.yml
-COPY --from=commit-module /build/hapostgres_commit.so /usr/lib/postgresql/${PG_MAJOR}/lib/plugins/
+COPY --from=modules /build/hapostgres_*.so /usr/lib/postgresql/${PG_MAJOR}/lib/plugins/
 RUN for script in /tmp/bin/*.sh; do install --mode=0755 "$script" "/usr/local/bin/$(basename "$script" .sh)"; done \
  && rm -r /tmp/bin \
  && chmod 0644 /usr/local/share/hapostgres/rewind.conf /etc/patroni/* \
@@ -132,6 +135,10 @@ RUN chmod -R u=rwX,go=rX hapg_agent \
 # The build fails if the lock's descriptor does not reach a process that is started like PostgreSQL.
 RUN program="from hapg_agent.patches import hapostgres_start; hapostgres_start.detach(['readlink', '/proc/self/fd/9'], {})" \
  && test "$(HAPG_LOCK_DESCRIPTOR=9 python3 -B -c "$program" 9</var/lib/postgresql)" = /var/lib/postgresql
+
+# The OOM killer prefers the postmaster's children to the postmaster and Patroni. commit/oom_score.c puts client sessions first.
+ENV PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj \
+    PG_OOM_ADJUST_VALUE=200
 
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

@@ -31,6 +31,7 @@ internal static class TemplateModel
             ["stack_file"] = StackFile.Path,
             ["version"] = ProductVersion.Full,
             ["pooler"] = new PoolerSettings(topology),
+            ["connect"] = new ConnectQueries(topology),
             ["pool_port"] = ContainerPorts.Pool,
             ["primary_port"] = ContainerPorts.Primary,
             ["replicas_port"] = ContainerPorts.Replicas,

@@ -12,8 +12,7 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor Listen = new(
         "HAPG4501",
         "LISTEN requires a dedicated session",
-        "LISTEN does not receive notifications in transaction or statement pooling mode. Connect without PgBouncer, using "
-            + "Leader or Endpoints.Primary.",
+        "LISTEN fails in transaction or statement pooling mode. Connect without PgBouncer, using Leader or Endpoints.Primary.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -22,7 +21,7 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor Setting = new(
         "HAPG4502",
         "Session setting on a pooled connection",
-        "The setting {0} remains on the pooled server connection and affects other clients. Instead, {1}.",
+        "The setting {0} would remain on the pooled server connection, so its transaction fails. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -31,8 +30,7 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor AdvisoryLock = new(
         "HAPG4503",
         "Session-level advisory lock on a pooled connection",
-        "The lock acquired by {0} remains on the pooled server connection, and the unlock can run on a different connection. "
-            + "Instead, {1}.",
+        "The lock of {0} would remain on the pooled server connection, so the call fails. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -41,7 +39,7 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor TemporaryTable = new(
         "HAPG4504",
         "Temporary table on a pooled connection",
-        "The temporary table {0} remains on the pooled server connection and is visible to other clients. Instead, {1}.",
+        "The temporary table {0} would remain on the pooled server connection, so its transaction fails. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -50,7 +48,7 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor Prepare = new(
         "HAPG4505",
         "SQL PREPARE on a pooled connection",
-        "The statement {0} is prepared on one pooled server connection, but EXECUTE can run on a different connection. " + "Instead, {1}.",
+        "The prepared statement {0} would remain on the pooled server connection, so its transaction fails. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -59,7 +57,7 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor Cursor = new(
         "HAPG4506",
         "WITH HOLD cursor on a pooled connection",
-        "The cursor {0} remains on one pooled server connection, but FETCH can run on a different connection. Instead, {1}.",
+        "The cursor {0} would remain on the pooled server connection, so its transaction fails. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true

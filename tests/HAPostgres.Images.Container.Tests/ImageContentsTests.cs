@@ -59,6 +59,17 @@ public class ImageContentsTests
     }
 
     [Fact]
+    public async Task Transaction_pooling_needs_the_pooling_module()
+    {
+        ClusterTopology topology = Topology(""" "roles": [{ "name": "app", "poolMode": "transaction" }] """);
+
+        ImageContents found = await Look(s_patroni, topology, ServiceKind.Patroni, "--tmpfs=/usr/lib/postgresql/17/lib/plugins");
+
+        Assert.Equal(["the library plugins/hapostgres_pooling"], found.Lacks);
+        Assert.Empty((await Look(s_patroni, topology, ServiceKind.Patroni)).Lacks);
+    }
+
+    [Fact]
     public async Task An_image_of_PostgreSQL_needs_psycopg2()
     {
         // Patroni itself also works with psycopg 3, which this image lacks.

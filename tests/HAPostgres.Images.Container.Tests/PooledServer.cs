@@ -34,6 +34,7 @@ internal static class PooledServer
         string configuration = Example.Text("pgbouncer/pgbouncer.ini", topology);
         string direct = Regex
             .Replace(configuration, "host=leader[^ ]*", "host=127.0.0.1")
+            .Replace("host=/run/hapg port=5001", "host=127.0.0.1 port=5433", StringComparison.Ordinal)
             .Replace("server_tls_sslmode = verify-full", "server_tls_sslmode = disable", StringComparison.Ordinal);
         Assert.NotEqual(configuration, direct);
         pool["/etc/pgbouncer/pgbouncer.ini"] = direct;

@@ -20,7 +20,7 @@ public class RolePoolModeTests
               mkfifo /tmp/$role
               ask shop "user=$role" </tmp/$role >/tmp/$role.out &
               exec {client}>/tmp/$role
-              echo "LISTEN news; SELECT 'connected';" >&$client
+              echo "SELECT 'connected';" >&$client
               until grep -qs connected /tmp/$role.out; do sleep 0.1; done
             done
             sleep 0.5

@@ -68,6 +68,24 @@ public class ImageContentsTests
             Assert.Equal(before, cluster.Picture());
         });
 
+    [Fact]
+    public void No_pooler_is_updated_if_the_unchanged_Patroni_image_lacks_the_pooling_module() =>
+        VirtualTime.Run(static async clock =>
+        {
+            const string Before = $$"""
+                { "name": "orders", "hosts": ["a", "b", "c"], "patroni": { "image": "{{Another}}" },
+                  "pgbouncer": { "poolMode": "transaction", "image": "pooler:1" } }
+                """;
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Before);
+            cluster.Contents = static image => image == Another ? Contents("17.7", "the library plugins/hapostgres_pooling") : s_running;
+
+            DeployException refused = await Assert.ThrowsAsync<DeployException>(() =>
+                cluster.DeployAsync(Before.Replace("pooler:1", "pooler:2", StringComparison.Ordinal))
+            );
+
+            Assert.StartsWith($"Image {Another} is missing the library", refused.Message, StringComparison.Ordinal);
+        });
+
     [Theory]
     [InlineData(true, "pg_config: not found")]
     [InlineData(false, "does not contain the module hapostgres_commit")]

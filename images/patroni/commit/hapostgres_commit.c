@@ -28,6 +28,8 @@
 #include "tcop/utility.h"
 #include "utils/guc.h"
 
+#include "oom_score.h"
+
 PG_MODULE_MAGIC;
 
 void _PG_init(void);
@@ -143,4 +145,5 @@ void _PG_init(void)
     ProcessUtility_hook = process_utility;
     next_emit_log = emit_log_hook;
     emit_log_hook = emit_log;
+    raise_oom_score();
 }

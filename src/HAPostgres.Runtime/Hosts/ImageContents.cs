@@ -118,7 +118,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
             ["HAPG_PROGRAMS"] = $"/usr/local/bin/entrypoint /usr/local/bin/healthcheck {programs}",
             ["HAPG_BIN"] = kind == ServiceKind.Patroni ? bin : "",
             ["HAPG_EXTENSIONS"] = Words(elsewhere ? [] : postgres.Databases.SelectMany(static d => d.Extensions)),
-            ["HAPG_LIBRARIES"] = Words(elsewhere ? [] : libraries),
+            ["HAPG_LIBRARIES"] = Words([.. elsewhere ? [] : libraries, PoolingModule.IsNeeded(topology) ? PoolingModule.Path : null]),
             ["HAPG_LOCALES"] = Words(
                 postgres.Databases.Where(static d => d.LocaleProvider != LocaleProvider.Icu).Select(static d => d.Locale)
             ),

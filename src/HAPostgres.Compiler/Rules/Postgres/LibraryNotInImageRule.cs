@@ -30,7 +30,7 @@ internal sealed class LibraryNotInImageRule : Rule
                 context.ReportUnusable(
                     Descriptor,
                     fix =>
-                        $"{parameter} lists \"{library}\", but $libdir/plugins in the HAPostgres image contains only "
+                        $"{parameter} lists \"{library}\", but the only library to preload from $libdir/plugins in the HAPostgres image is "
                         + $"{CommitModule.Library}, so no session would start. "
                         + fix.First(MoveToSession(context), Fixes.Remove(parameter)),
                     $"postgres.parameters.{parameter}"

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Parameters;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -44,13 +45,15 @@ internal static class NewImages
         select (named.Kind, named.Image, change.From);
 
     /// <exception cref="DeployException">One lacks what the stack needs.</exception>
-    private static async Task CheckAsync(CommandContext context, Plan plan, CancellationToken cancel) =>
-        await ImageContents.CheckAsync(
-            context,
-            Of(context.Topology, plan).Select(static i => (i.Kind, i.Image)),
-            NodeLabels.HostsOf(context.Topology, await context.Swarm.NodesAsync(cancel)),
-            cancel
-        );
+    private static async Task CheckAsync(CommandContext context, Plan plan, CancellationToken cancel)
+    {
+        ClusterTopology topology = context.Topology;
+        HashSet<(ServiceKind Kind, string Image)> images = [.. Of(topology, plan).Select(static i => (i.Kind, i.Image))];
+        // New poolers also need the module in a custom Patroni image that does not change.
+        if (PoolingModule.IsNeeded(topology) && images.Any(static i => i.Kind == ServiceKind.Pooler))
+            images.Add((ServiceKind.Patroni, topology.Patroni.Image));
+        await ImageContents.CheckAsync(context, images, NodeLabels.HostsOf(topology, await context.Swarm.NodesAsync(cancel)), cancel);
+    }
 
     /// <summary>For each the versions that run and those that will. No host pulls an image for it.</summary>
     private static async Task<IReadOnlyList<string>> UpdatesAsync(
