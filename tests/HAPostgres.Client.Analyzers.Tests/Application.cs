@@ -51,8 +51,8 @@ internal static class Application
         .WithOptions(new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable));
 
     /// <returns>The findings, with an exception of the analyzer among them.</returns>
-    public static Diagnostic[] Check(string code, string poolMode = "transaction", int postgres = 17) =>
-        Check([Before + "\n" + code], Cluster("orders", poolMode, postgres));
+    public static Diagnostic[] Check(string code, string poolMode = "transaction") =>
+        Check([Before + "\n" + code], Cluster("orders", poolMode));
 
     public static Diagnostic[] Check(string[] sources, string[] clusters)
     {
@@ -72,12 +72,12 @@ internal static class Application
     }
 
     /// <summary>The class of a cluster, as its generator writes it.</summary>
-    public static string[] Cluster(string name, string poolMode, int postgres = 17, string? ofJobs = null)
+    public static string[] Cluster(string name, string poolMode, string? ofJobs = null)
     {
         string manifest = $$"""
             {
               "name": "{{name}}", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{poolMode}}" },
-              "postgres": { "version": {{postgres}}, "roles": ["shop", { "name": "jobs", "poolMode": "{{ofJobs
+              "postgres": { "roles": ["shop", { "name": "jobs", "poolMode": "{{ofJobs
                 ?? poolMode}}" }], "databases": [{ "name": "shop", "owner": "shop" }] }
             }
             """;

@@ -9,7 +9,6 @@ public sealed class PoolTests
     [InlineData("LISTEN orders", "HAPG4501")]
     [InlineData("SELECT 1; listen orders", "HAPG4501")]
     [InlineData("/* first */ SET SESSION statement_timeout TO 0", "HAPG4502")]
-    [InlineData("SET search_path = sales", "HAPG4502")]
     [InlineData("SET ROLE report", "HAPG4502")]
     [InlineData("SELECT set_config('app.tenant', $1, false)", "HAPG4502")]
     [InlineData("SELECT pg_try_advisory_lock(hashtext('x'))", "HAPG4503")]
@@ -33,6 +32,7 @@ public sealed class PoolTests
     [InlineData("SET LOCAL statement_timeout = 0")]
     [InlineData("SET TRANSACTION READ ONLY")]
     [InlineData("SET CONSTRAINTS ALL DEFERRED")]
+    [InlineData("SET search_path = sales")]
     [InlineData("SET TimeZone = 'UTC'")]
     [InlineData("SET TIME ZONE 'UTC'")]
     [InlineData("SET application_name TO 'x'")]
@@ -69,15 +69,6 @@ public sealed class PoolTests
             findings,
             Application.Check([Application.Before + "\n" + code], Application.Cluster("orders", "transaction", ofJobs: "session")).Length
         );
-    }
-
-    [Fact]
-    public void The_pool_keeps_the_schema_since_PostgreSQL_18()
-    {
-        const string Code = """await shop.RunAsync((connection, cancel) => connection.ExecuteAsync("SET search_path = sales"));""";
-
-        Assert.Single(Application.Check(Code, postgres: 17));
-        Assert.Empty(Application.Check(Code, postgres: 18));
     }
 
     private const string Pool = """Orders.Endpoints.Pool.ConnectionString("shop", "shop", password, "ca.crt")""";

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using HAPostgres.Artifacts;
 using Npgsql;
 using Xunit;
@@ -193,28 +194,19 @@ public class ClassWriterTests
         );
     }
 
-    [Theory]
-    [InlineData(17)]
-    [InlineData(18)]
-    public void The_class_names_what_the_pool_keeps_of_a_session(int version)
+    [Fact]
+    public void The_class_names_the_parameters_that_the_pooling_module_permits()
     {
-        string manifest = $$"""
-            { "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "transaction" }, "postgres": { "version": {{version}} } }
-            """;
-        ClusterTopology topology = ManifestCompiler.Compile(new("cluster.hapg.json", manifest)).Topology!;
+        const string Manifest = """{ "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "transaction" } }""";
+        ClusterTopology topology = ManifestCompiler.Compile(new("cluster.hapg.json", Manifest)).Topology!;
         Assembly assembly = GeneratedCode.Load(GeneratedCode.Write(topology));
+        string module = ArtifactRenderer.Render(topology).Single(static a => a.RelativePath == "images/patroni/pooling/parameters.c").Text;
 
         Assert.Equal((int)PoolMode.Transaction, assembly.Constant("Acme.Orders+Endpoints+Pool", "Mode"));
-        string[] kept = ((string)assembly.Constant("Acme.Orders+Endpoints+Pool", "KeptSettings")!).Split(',');
-        string? followed = ArtifactRenderer
-            .Render(topology)
-            .Single(static a => a.RelativePath.EndsWith("pgbouncer.ini", StringComparison.Ordinal))
-            .Text.Split('\n')
-            .SingleOrDefault(static line => line.StartsWith("track_extra_parameters", StringComparison.Ordinal));
-        // Without the line PgBouncer follows IntervalStyle beside those that it always does.
-        string[] more = followed?.Split(" = ")[1].Split(", ") ?? ["IntervalStyle"];
-        Assert.Equal(["application_name", "client_encoding", "DateStyle", "standard_conforming_strings", "TimeZone"], kept.Except(more));
-        Assert.All(more, name => Assert.Contains(name, kept));
+        Assert.Equal(
+            Regex.Match(module, @"tracked\[\] = \{(?:\s*""(\w+)"",)+").Groups[1].Captures.Select(static c => c.Value),
+            ((string)assembly.Constant("Acme.Orders+Endpoints+Pool", "KeptSettings")!).Split(',')
+        );
     }
 
     [Fact]

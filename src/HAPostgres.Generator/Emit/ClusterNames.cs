@@ -45,10 +45,10 @@ internal sealed record ClusterEndpoints(
     string StatsUser
 )
 {
-    /// <summary>
-    /// What PgBouncer keeps for each client: its own list, and track_extra_parameters of its settings, as far as PostgreSQL reports them.
-    /// </summary>
-    private const string Kept = "application_name,client_encoding,DateStyle,IntervalStyle,standard_conforming_strings,TimeZone";
+    /// <summary>The parameters that PgBouncer tracks for each client of a shared connection.</summary>
+    private const string Kept =
+        "application_name,client_encoding,DateStyle,default_transaction_read_only,IntervalStyle,scram_iterations,search_path,"
+        + "standard_conforming_strings,TimeZone";
 
     public static ClusterEndpoints Of(ClusterTopology topology)
     {
@@ -60,7 +60,7 @@ internal sealed record ClusterEndpoints(
             pool.Unpublished ? EquatableArray.Of($"{ServiceNames.PgBouncer}.{topology.Domain}") : pool.Hosts,
             pool.Unpublished ? ContainerPorts.Pool : pool.Port,
             pool.PoolMode,
-            topology.Postgres.Version < 18 ? Kept : $"{Kept},search_path",
+            Kept,
             usual,
             topology
                 .Postgres.Roles.Select(r => new OddRole(
