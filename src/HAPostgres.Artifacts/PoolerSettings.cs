@@ -29,13 +29,13 @@ internal sealed class PoolerSettings(ClusterTopology topology)
     {
         get
         {
+            // HAProxy selects the eligible replicas, and closes the connections to the others.
+            string proxy = Invariant($"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort}{new ConnectQueries(topology).Replicas}");
             foreach (DatabaseTopology database in topology.Postgres.Databases)
             {
                 string limit = _limits.Of(database) is int most ? Invariant($"max_db_connections={most}") : "";
                 if (limit.Length > 0)
                     yield return (database.Name, limit);
-                // HAProxy selects the eligible replicas, and closes the connections to the others.
-                string proxy = Invariant($"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort}");
                 if (Pool.ReadPools)
                     yield return (database.Name + PgBouncerTopology.ReadSuffix, $"{proxy} dbname={database.Name} {limit}".TrimEnd());
             }
