@@ -30,7 +30,9 @@ internal sealed class PoolerSettings(ClusterTopology topology)
         get
         {
             // HAProxy selects the eligible replicas, and closes the connections to the others.
-            string proxy = Invariant($"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort}{new ConnectQueries(topology).Replicas}");
+            string proxy = Invariant(
+                $"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort}{new ConnectQueries(topology).Replicas}"
+            );
             foreach (DatabaseTopology database in topology.Postgres.Databases)
             {
                 string limit = _limits.Of(database) is int most ? Invariant($"max_db_connections={most}") : "";
@@ -43,7 +45,8 @@ internal sealed class PoolerSettings(ClusterTopology topology)
     }
 
     /// <summary>The databases that use <see cref="ImportHost"/>.</summary>
-    public string[] Imports => [.. topology.Postgres.Databases.Select(static d => d.Name).Where(n => topology.ImportFrom?.Includes(n) == true)];
+    public string[] Imports =>
+        [.. topology.Postgres.Databases.Select(static d => d.Name).Where(n => topology.ImportFrom?.Includes(n) == true)];
 
     public string ImportHost => PgBouncerService.ImportName(topology);
 

@@ -187,9 +187,9 @@ public partial class HandWrittenStackTests
     [Fact]
     public void D19_the_pools_limits_are_those_that_the_checker_counted()
     {
-        Assert.Contains("default_pool_size = 25\n", s_pool, StringComparison.Ordinal);
+        Assert.Contains("default_pool_size = 103\n", s_pool, StringComparison.Ordinal);
         Assert.Contains("reserve_pool_size = 5\n", s_pool, StringComparison.Ordinal);
-        Assert.Contains("max_db_connections = 100\n", s_pool, StringComparison.Ordinal);
+        Assert.Contains("max_user_connections = 103\n", s_pool, StringComparison.Ordinal);
     }
 
     [Fact]

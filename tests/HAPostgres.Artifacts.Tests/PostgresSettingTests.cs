@@ -74,7 +74,7 @@ public class PostgresSettingTests
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "CREATE ROLE \"other\" LOGIN NOCREATEDB NOSUPERUSER NOCREATEROLE NOREPLICATION CONNECTION LIMIT 166 PASSWORD "
+            "CREATE ROLE \"other\" LOGIN NOCREATEDB NOSUPERUSER NOCREATEROLE NOREPLICATION CONNECTION LIMIT 466 PASSWORD "
                 + ":'role_password';\n",
             sql,
             StringComparison.Ordinal

@@ -75,20 +75,20 @@ public class BorderTests
                 """ "pgbouncer": { "maxConnectionsPerSource": 9999 } """,
                 """ "pgbouncer": { "maxConnectionsPerSource": 10000 } """
             },
-            { "HAPG5001", Proxied(98), Proxied(97) },
+            { "HAPG5001", Proxied(49), Proxied(48) },
             { "HAPG5004", """ "haproxy": { "checkInterval": "667ms" } """, """ "haproxy": { "checkInterval": "666ms" } """ },
             {
                 "HAPG5004",
                 """ "haproxy": { "checkInterval": "1s", "fall": 2 } """,
                 """ "haproxy": { "checkInterval": "999ms", "fall": 2 } """
             },
-            { "HAPG5007", """ "haproxy": { "maxDirectConnections": 35 } """, """ "haproxy": { "maxDirectConnections": 36 } """ },
+            { "HAPG5007", """ "haproxy": { "maxDirectConnections": 169 } """, """ "haproxy": { "maxDirectConnections": 170 } """ },
             {
                 "HAPG5007",
                 """ "haproxy": { "maxDirectConnections": 35, "maxConnections": 140 } """,
                 """ "haproxy": { "maxDirectConnections": 35, "maxConnections": 139 } """
             },
-            { "HAPG5008", """ "haproxy": { "maxConnectionsPerSource": 34 } """, """ "haproxy": { "maxConnectionsPerSource": 35 } """ },
+            { "HAPG5008", """ "haproxy": { "maxConnectionsPerSource": 168 } """, """ "haproxy": { "maxConnectionsPerSource": 169 } """ },
             { "HAPG6004", Etcd("registry:5000/etcd:v3.5.3"), Etcd("registry:5000/etcd:v3.5.2") },
             { "HAPG6004", Etcd("etcd:3.4.0"), Etcd("etcd:3.3.27") },
             { "HAPG6004", Etcd("etcd:3.6.0"), Etcd("etcd:3.5.0-debian-11-r3") },

@@ -21,7 +21,7 @@ public class BrokenExampleTests
             { "\"owner\": \"odoo\"", "\"owner\": \"odo\"", "HAPG3008", "\"odo\"" },
             { "{ \"name\": \"etcd3\", \"host\": \"node3\" }", "{ \"name\": \"etcd3\", \"host\": \"node4\" }", "HAPG1002", "\"node4\"" },
             { "\"poolMode\": \"session\"", "\"poolMode\": \"sessions\"", "HAPG0008", "\"sessions\"" },
-            { "\"defaultPoolSize\": 25", "\"defaultPoolSize\": 250", "HAPG4001", "250" },
+            { "\"minPoolSize\": 10", "\"minPoolSize\": 250", "HAPG4002", "250" },
             { "\"statsPort\": 7000", "\"statsPort\": 5001", "HAPG1005", "5001" },
             { "\"statsUser\": \"admin\"", "\"statsUser\": \"admin\", \"statsPassword\": \"admin\"", "HAPG8001", "\"admin\"" },
             { "\"recoveryTime\": \"60s\"", "\"recoveryTime\": \"10s\"", "HAPG9001", "\"10s\"" },

@@ -41,7 +41,7 @@ public class PostgresSettingTests
     [InlineData("HAPG3043", "\"databases\": [{ \"name\": \"x\", \"extensions\": [\"old_snapshot\"] }]")]
     [InlineData("HAPG3043", "\"databases\": [{ \"name\": \"x\", \"extensions\": [\"pg_trgm\", \"pg_trgm\"] }]")]
     [InlineData("HAPG0006", "\"databases\": [{ \"name\": \"x\", \"extensions\": [\"a; DROP\"] }]")]
-    [InlineData("HAPG3042", "\"roles\": [{ \"name\": \"x\", \"connectionLimit\": 188 }]")]
+    [InlineData("HAPG3042", "\"roles\": [{ \"name\": \"x\", \"connectionLimit\": 588 }]")]
     [InlineData("HAPG0007", "\"roles\": [{ \"name\": \"x\", \"connectionLimit\": 0 }]")]
     public void What_is_wrong_is_reported_once(string id, string settings) =>
         Assert.Equal(id, Assert.Single(Compile(settings).Diagnostics).Rule.Id);

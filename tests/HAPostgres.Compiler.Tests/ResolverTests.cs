@@ -36,7 +36,7 @@ public class ResolverTests
         Assert.Equal("7GB", postgres.FindParameter("effective_cache_size")!.Value);
         Assert.Equal("640MB", postgres.FindParameter("maintenance_work_mem")!.Value);
         Assert.Equal("12MB", postgres.FindParameter("work_mem")!.Value);
-        Assert.Equal("200", postgres.FindParameter("max_connections")!.Value);
+        Assert.Equal("2000", postgres.FindParameter("max_connections")!.Value);
     }
 
     [Fact]
@@ -72,10 +72,13 @@ public class ResolverTests
         );
 
     [Fact]
-    public void Max_connections_grows_with_the_pools_that_the_databases_make()
+    public void Max_connections_grows_with_the_expected_pools()
     {
         CompilationResult result = Samples.Compile(
-            $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "databases": ["d", "e", "f", "g"] }, {{Samples.NoBackup}} }"""
+            $$"""
+            { "name": "orders", "hosts": ["a", "b", "c"], "patroni": { "resources": { "limits": { "memory": "1GB" } } },
+              "pgbouncer": { "expectedPools": 4 }, {{Samples.NoBackup}} }
+            """
         );
 
         Assert.Empty(result.Diagnostics);

@@ -84,7 +84,7 @@ public class RuleTests
     [InlineData("HAPG3002", "\"postgres\": { \"parameters\": { \"promote_trigger_file\": \"x\" } }")]
     [InlineData("HAPG3002", "\"postgres\": { \"parameters\": { \"primary_conninfo\": \"password=x\" } }")]
     [InlineData("HAPG3002", "\"postgres\": { \"parameters\": { \"wal_log_hints\": false } }")]
-    [InlineData("HAPG3085", "\"postgres\": { \"parameters\": { \"commit_delay\": 10, \"commit_siblings\": 500 } }")]
+    [InlineData("HAPG3085", "\"postgres\": { \"parameters\": { \"commit_delay\": 10, \"commit_siblings\": 600 } }")]
     [InlineData("HAPG3085", "\"postgres\": { \"parameters\": { \"recovery_prefetch\": \"on\", \"maintenance_io_concurrency\": 0 } }")]
     [InlineData("HAPG3004", "\"postgres\": { \"parameters\": { \"max_connections\": 10 } }")]
     [InlineData("HAPG3004", "\"postgres\": { \"parameters\": { \"wal_level\": \"minimal\" } }")]

@@ -21,7 +21,9 @@ public class ConnectionLimitTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest(pooler));
             string[] before = Tasks(cluster);
             string[] options = ["", """, "connectionLimit": 90"""];
-            var roles = Enumerable.Range(1, 20).Select(i => $$""", { "name": "t{{i}}"{{(i == 2 ? ", \"poolSize\": 60" : options[i % 2])}} }""");
+            var roles = Enumerable
+                .Range(1, 20)
+                .Select(i => $$""", { "name": "t{{i}}"{{(i == 2 ? ", \"poolSize\": 60" : options[i % 2])}} }""");
             var databases = Enumerable.Range(3, 20).Select(i => $$""", { "name": "d{{i}}"{{options[i % 2]}} }""");
             cluster.Open(Manifest(pooler, string.Concat(roles), string.Concat(databases))).Dispose();
 
@@ -61,7 +63,13 @@ public class ConnectionLimitTests
         "haproxy.maxDirectConnections"
     )]
     [InlineData("haproxy", "10.0.0.9:4000 primary-clients -> <NOSRV> -:-, 0 ms, 0 bytes, SC", 0, null, null)]
-    [InlineData("pgbouncer", "[1] WARNING C-0x5: a/a@10.0.0.9:1 pooler error: no more connections allowed (max_client_conn)", 0, "warning", "maxCli")]
+    [InlineData(
+        "pgbouncer",
+        "[1] WARNING C-0x5: a/a@10.0.0.9:1 pooler error: no more connections allowed (max_client_conn)",
+        0,
+        "warning",
+        "maxCli"
+    )]
     [InlineData("patroni-b", "[7] app@app FATAL:  sorry, too many clients already", 0, "warning", "max_connections")]
     [InlineData("patroni-b", "[7] app@app FATAL:  remaining connection slots are reserved for roles", 0, "warning", "max_connections")]
     [InlineData("patroni-a", "[7] app@app FATAL:  too many connections for role \"app\"", 0, "warning", "role app (connectionLimit)")]

@@ -11,10 +11,8 @@ internal static class SizingPage
     private static readonly (string Limit, string Formula, Func<ClusterTopology, int> Value)[] s_limits =
     [
         ("One role, on each member", "four fifths of the usable connections", static c => ConnectionBudget.Of(c).PerRole),
-        (
-            "One proxy to the leader",
-            "the usable connections without the expected pools, divided by the number of proxies",
-            static c => c.HAProxy.MaxDirectConnections
+        ("One proxy to the leader", "the usable connections without the expected pools, divided by the number of proxies", static c =>
+            c.HAProxy.MaxDirectConnections
         ),
         ("One address on port 5000 of one host", OfAddress, static c => c.HAProxy.MaxConnectionsPerSource),
         (
@@ -28,10 +26,8 @@ internal static class SizingPage
             "the expected pools and three quarters of the other usable connections, divided by the number of poolers",
             static c => new PoolerLimits(c).Total
         ),
-        (
-            "One role or pool on one pooler",
-            "four fifths of the role's limit, divided by the number of poolers",
-            static c => new PoolerLimits(c).OfAnyRole
+        ("One role or pool on one pooler", "four fifths of the role's limit, divided by the number of poolers", static c =>
+            new PoolerLimits(c).OfAnyRole
         ),
         ("One address on port 6432 of one host", $"{OfAddress}; at least 100", static c => c.PgBouncer.MaxConnectionsPerSource),
     ];

@@ -48,8 +48,8 @@ internal static class ParameterDefaults
         yield return new(
             "max_connections",
             Text(connections),
-            "one per 4MB of the member's memory limit, or up to one per 3MB if that is needed for 200 per pooler; in steps of 50, from "
-                + $"{BusySessions} to {MostConnections}",
+            $"one per 4MB of the member's memory limit, or per 3MB with five or more poolers; in steps of 50, from {BusySessions} to "
+                + $"{MostConnections}",
             Own
         );
         // The monitor role and PgBouncer's auth_user can log in although another role uses every other connection.
@@ -229,11 +229,13 @@ internal static class ParameterDefaults
         (Number(stated.TryGetValue("superuser_reserved_connections", out string? own) ? own : null) ?? 3)
         + (Number(stated.TryGetValue("reserved_connections", out string? others) ? others : null) ?? 0);
 
-    /// <summary>A session takes about 3MB, and shared_buffers takes a quarter of the memory.</summary>
+    /// <summary>
+    /// A session takes about 3MB, and shared_buffers takes a quarter of the memory. A fourth host must not change the value, because it is
+    /// often added only to replace another one, and a lower value restarts the leader.
+    /// </summary>
     private static int ConnectionsFor(SizingInput input)
     {
-        long megabytes = input.Memory.Bytes >> 20;
-        long forMemory = Math.Max(megabytes / 4, Math.Min(megabytes / 3, 200L * input.Poolers)) / 50 * 50;
+        long forMemory = (input.Memory.Bytes >> 20) / (input.Poolers >= 5 ? 3 : 4) / 50 * 50;
         long forPools = Math.Min(MostForPools, (input.PooledConnections + ConnectionBudget.Direct + 3 + 49) / 50 * 50);
         return (int)Math.Min(MostConnections, Math.Max(BusySessions, Math.Max(forMemory, forPools)));
     }

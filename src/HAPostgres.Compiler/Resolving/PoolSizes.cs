@@ -46,15 +46,17 @@ internal static class PoolSizes
         PgBouncerTopology pool = topology.PgBouncer;
         int ofRole = new PoolerLimits(topology).OfAnyRole;
         // In the other modes, a client holds no server connection while it is idle, and an address can have thousands of clients.
-        bool onlySessions = pool.PoolMode == PoolMode.Session && topology.Postgres.Roles.All(static r => r.PoolMode is null or PoolMode.Session);
+        bool onlySessions =
+            pool.PoolMode == PoolMode.Session && topology.Postgres.Roles.All(static r => r.PoolMode is null or PoolMode.Session);
         return pool with
         {
             SessionPoolSize = stated.DefaultPoolSize is null
                 ? Math.Max(pool.DefaultPoolSize, Math.Min(ofRole, Math.Min(pool.MaxDatabaseConnections, pool.MaxClientConnections)))
                 : null,
-            MaxConnectionsPerSource = stated.MaxConnectionsPerSource is null && onlySessions
-                ? Math.Min(pool.MaxConnectionsPerSource, Math.Max(ClientPools.Usual, SourceLimits.Of(ofRole)))
-                : pool.MaxConnectionsPerSource,
+            MaxConnectionsPerSource =
+                stated.MaxConnectionsPerSource is null && onlySessions
+                    ? Math.Min(pool.MaxConnectionsPerSource, Math.Max(ClientPools.Usual, SourceLimits.Of(ofRole)))
+                    : pool.MaxConnectionsPerSource,
         };
     }
 }

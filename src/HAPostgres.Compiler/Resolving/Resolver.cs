@@ -289,7 +289,8 @@ internal static class Resolver
     private static HAProxyTopology HAProxy(Manifest manifest, IReadOnlyList<string> hosts, HostSizes sizes, ConnectionBudget budget)
     {
         HAProxySettings proxy = manifest.HAProxy;
-        int Limit(ConnectionBudget of) => proxy.MaxDirectConnections ?? Math.Min(of.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
+        int Limit(ConnectionBudget of) =>
+            proxy.MaxDirectConnections ?? Math.Min(of.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
         int direct = Limit(budget);
         // Only read pools connect to the replicas.
         int replica = Limit(manifest.PgBouncer.ReadPools ? budget : budget with { Pooled = 0 });

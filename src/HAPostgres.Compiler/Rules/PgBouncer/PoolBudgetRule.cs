@@ -20,13 +20,13 @@ internal sealed class PoolBudgetRule : Rule
     }
 
     public static string[] Paths { get; } =
-        [
-            "pgbouncer.defaultPoolSize",
-            "pgbouncer.expectedPools",
-            "pgbouncer.reservePoolSize",
-            "pgbouncer.maxDatabaseConnections",
-            "postgres.parameters.max_connections",
-        ];
+    [
+        "pgbouncer.defaultPoolSize",
+        "pgbouncer.expectedPools",
+        "pgbouncer.reservePoolSize",
+        "pgbouncer.maxDatabaseConnections",
+        "postgres.parameters.max_connections",
+    ];
 
     /// <summary>How many connections all poolers may open, as a calculation.</summary>
     public static string Sum(ClusterTopology topology, ConnectionBudget budget)

@@ -114,7 +114,9 @@ internal sealed class MemoryBudgetRule : Rule
         if (own)
             yield return Sized("maintenance_work_mem", maintenance, 1, 1);
         // The default of max_connections is sized for sessions that are mostly idle.
-        int connections = context.States("postgres.parameters.max_connections") ? postgres.Number("max_connections", 100) : UsualConnections;
+        int connections = context.States("postgres.parameters.max_connections")
+            ? postgres.Number("max_connections", 100)
+            : UsualConnections;
         Part sessions = Sessions(postgres, connections);
         yield return sessions with
         {

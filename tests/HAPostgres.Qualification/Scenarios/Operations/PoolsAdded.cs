@@ -24,7 +24,11 @@ internal sealed class PoolsAdded : Scenario
             direct = cluster.Login("stock", cluster.Topology.HAProxy.PrimaryPort);
         foreach (string host in LiveCluster.Hosts)
         {
-            NpgsqlConnectionStringBuilder reads = new(pooled) { Host = $"{cluster.Lab.AddressOf(host)}:{port}", Database = "stock_replicas" };
+            NpgsqlConnectionStringBuilder reads = new(pooled)
+            {
+                Host = $"{cluster.Lab.AddressOf(host)}:{port}",
+                Database = "stock_replicas",
+            };
             await Sql.Execute(reads.ConnectionString, "SELECT 1 / pg_is_in_recovery()::int");
             Assert.Matches(@"(?m)^stock = pool_size=1 .*max_user_connections=1", await Limits(cluster, host));
         }
