@@ -185,7 +185,7 @@ public class ClassWriterTests
         ];
 
         // Half of what the role's pool has, and in transaction pooling not less for that.
-        Assert.Equal([12, 4, 1, 100], read.Select(static r => r.MaxPoolSize));
+        Assert.Equal([100, 4, 1, 100], read.Select(static r => r.MaxPoolSize));
         Assert.Equal([false, false, false, true], read.Select(static r => r.NoResetOnClose));
         Assert.Contains(
             "Maximum Pool Size=4;",

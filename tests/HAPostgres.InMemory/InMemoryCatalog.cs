@@ -89,6 +89,7 @@ internal sealed class InMemoryCatalog(Func<ClusterTopology> topology, InMemoryIm
         {
             if (Use.Length > 0)
                 return JobAnswer.Failure(Use);
+            _objects = topology();
             RolesAndDatabases.ExceptWith(chosen.Select(static c => $"{c.Kind} {c.Name}"));
         }
         return JobAnswer.Of(chosen.Where(c => RolesAndDatabases.Contains($"{c.Kind} {c.Name}")));

@@ -82,6 +82,15 @@ internal static class CommandRun
         return new CommandAnswer(code, json.RootElement.Clone(), said.ToString());
     }
 
+    /// <summary>The output of 'plan' for a manifest.</summary>
+    public static async Task<string> PlanTextAsync(this InMemoryCluster cluster, string manifest)
+    {
+        using StringWriter output = new();
+        using CommandContext context = cluster.Open(manifest) with { Report = new(json: false, output, output, redirected: true) };
+        await PlanCommand.RunAsync(context, CancellationToken.None);
+        return output.ToString();
+    }
+
     /// <summary>Runs a command that is refused, or fails.</summary>
     /// <param name="words">Of the message.</param>
     public static async Task<DeployException> RefusesAsync(

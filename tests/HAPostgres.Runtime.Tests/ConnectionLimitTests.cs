@@ -27,12 +27,12 @@ public class ConnectionLimitTests
             var databases = Enumerable.Range(3, 20).Select(i => $$""", { "name": "d{{i}}"{{options[i % 2]}} }""");
             cluster.Open(Manifest(pooler, string.Concat(roles), string.Concat(databases))).Dispose();
 
-            CommandAnswer deploy = await cluster.RunAsync(UpCommand.Definition, "--yes");
+            CommandAnswer deploy = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
-            Assert.Equal(ExitCode.Success, deploy.ExitCode);
+            Assert.True(deploy.ExitCode == ExitCode.Success, deploy.Said);
             Assert.DoesNotContain("is lowered", deploy.Said, StringComparison.Ordinal);
             Assert.Equal(before, Tasks(cluster));
-            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(PlanCommand.Definition)).ExitCode);
+            Assert.Contains("no changes", await cluster.PlanTextAsync(cluster.Manifest), StringComparison.Ordinal);
         });
 
     [Theory]
@@ -45,9 +45,10 @@ public class ConnectionLimitTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest("", """, "jobs" """));
-            cluster.Open(Manifest(pooler, roles is "" ? """, "jobs" """ : roles)).Dispose();
 
-            Assert.Contains(expected, (await cluster.RunAsync(PlanCommand.Definition)).Said, StringComparison.Ordinal);
+            string plan = await cluster.PlanTextAsync(Manifest(pooler, roles is "" ? """, "jobs" """ : roles));
+
+            Assert.Contains(expected, plan, StringComparison.Ordinal);
         });
 
     [Theory]

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using HAPostgres.InMemory;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Dev;
 using HAPostgres.Runtime.Hosts;
@@ -113,12 +112,12 @@ public class HostSizeTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await WithPreviousSizesAsync(clock);
-            string plan = await PlanAsync(cluster, cluster.Manifest);
+            string plan = await cluster.PlanTextAsync(cluster.Manifest);
             Assert.Contains("patroni.resources.limits.memory changes from 5GB to 20GB", plan, StringComparison.Ordinal);
             Assert.Contains("backup.archiveQueue changes from 10GB to 50GB", plan, StringComparison.Ordinal);
             Assert.Contains("setting shared_buffers: 1280MB -> 5GB", plan, StringComparison.Ordinal);
 
-            string kept = await PlanAsync(cluster, WithDeployedSizes(cluster.Manifest, plan));
+            string kept = await cluster.PlanTextAsync(WithDeployedSizes(cluster.Manifest, plan));
             Assert.DoesNotContain(" changes from ", kept, StringComparison.Ordinal);
             // The stored topology differs, because this test has changed the hosts' sizes.
             Assert.Matches(@"^\+ config orders_topology_", Assert.Single(kept.Split('\n'), static l => l is ['+' or '-' or '~', ..]));
@@ -130,7 +129,7 @@ public class HostSizeTests
         {
             // The simulated cluster has the sizes that release 0.4 deployed for this manifest.
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Read("updated.hapg.json"), "a", "b", "c", "d");
-            ClusterTopology stored = TopologyJson.Read(Read("topology.json"), known: null);
+            ClusterTopology stored = TopologyJson.Read(Read("topology.json"), Compile(cluster.Manifest));
             AssertSameSizes(stored, Compile(cluster.Manifest));
 
             CompilationResult rejected = ManifestCompiler.Compile(new("cluster.hapg.json", Read("cluster.hapg.json")));
@@ -144,7 +143,7 @@ public class HostSizeTests
             corrected.Remove("suppress");
             ManifestEdit lower = rejected.Diagnostics.Single(static d => d.Rule.Id == "HAPG7002").Advice[0].Single();
             Set(corrected, lower.Path, JsonNode.Parse(lower.Json!)!);
-            string plan = await PlanAsync(cluster, corrected.ToJsonString());
+            string plan = await cluster.PlanTextAsync(corrected.ToJsonString());
             AssertSameSizes(stored, Compile(WithDeployedSizes(corrected.ToJsonString(), plan)));
 
             CommandAnswer deploy = await cluster.RunAsync(DeployCommand.Definition, "--yes");
@@ -154,7 +153,8 @@ public class HostSizeTests
 
             static void AssertSameSizes(ClusterTopology expected, ClusterTopology actual)
             {
-                Assert.Equal(expected.Postgres.Parameters, actual.Postgres.Parameters);
+                // Release 0.4 did not derive max_connections from the memory.
+                Assert.Equal(["max_connections"], expected.Postgres.Parameters.Except(actual.Postgres.Parameters).Select(static p => p.Name));
                 Assert.Equal(Sizes(expected), Sizes(actual));
             }
 
@@ -181,7 +181,7 @@ public class HostSizeTests
 
             Assert.Contains("setting max_worker_processes: 8 -> 16", deploy.Said, StringComparison.Ordinal);
             Assert.Equal([false, false, true], cluster.Patroni.Starts.Skip(starts).Distinct().Select(m => m == leader));
-            Assert.Contains("plan: no changes", await PlanAsync(cluster, cluster.Manifest), StringComparison.Ordinal);
+            Assert.Contains("plan: no changes", await cluster.PlanTextAsync(cluster.Manifest), StringComparison.Ordinal);
         });
 
     /// <summary>Three large hosts and a small backup host. The services run with the sizes of the small one.</summary>
@@ -219,14 +219,6 @@ public class HostSizeTests
     {
         string[] keys = path.Split('.');
         keys[..^1].Aggregate(manifest, static (parent, key) => parent[key] ??= new JsonObject())[keys[^1]] = value;
-    }
-
-    private static async Task<string> PlanAsync(InMemoryCluster cluster, string manifest)
-    {
-        using StringWriter output = new();
-        using CommandContext context = cluster.Open(manifest) with { Report = new(json: false, output, output, redirected: true) };
-        await PlanCommand.RunAsync(context, CancellationToken.None);
-        return output.ToString();
     }
 
     private static string Manifest(string hosts) => $$"""{ "name": "orders", "hosts": {{hosts}} }""";

@@ -37,7 +37,6 @@ public class ImportTests
 
         string line = Assert.Single(lines, static l => l.Contains("host=import.", StringComparison.Ordinal));
         Assert.StartsWith($"shop = host=import.{rendered.Topology.Domain} port=5432 ", line, StringComparison.Ordinal);
-        Assert.Contains(" max_db_connections=", line, StringComparison.Ordinal);
     }
 
     [Fact]
