@@ -18,6 +18,8 @@ public class OutOfMemoryTests
         await using MemberContainers containers = await MemberContainers.Open();
         string leader = await containers.StartPatroni(0, "data", ports: 1, ["--memory=400m", "--memory-swap=400m"]);
         await MemberContainers.UntilLeader(leader, ports: 1);
+        string limit = await MemberContainers.Ask(leader, "cat /sys/fs/cgroup/memory{.max,/memory.limit_in_bytes} 2>/dev/null || true");
+        Assert.SkipWhen(limit != $"{400 << 20}", $"The engine does not apply memory limits: the container's limit is '{limit}'.");
         const string Survivors = Prelude + "echo $postmaster $patroni";
         string before = await MemberContainers.Ask(leader, Survivors);
 
@@ -32,7 +34,7 @@ public class OutOfMemoryTests
                 import psycopg2
                 sessions = []
                 try:
-                    while True:
+                    while len(sessions) < 50:
                         sessions.append(psycopg2.connect(host='127.0.0.1', user='app'))
                         sessions[-1].cursor().execute("SELECT set_config('app.ballast', repeat('x', 10000000), false) IS NULL")
                 except psycopg2.OperationalError:
@@ -64,7 +66,8 @@ public class OutOfMemoryTests
             show socket -c "$own"
             show worker -c 'SET debug_parallel_query = on' -c "$own"
             show sender 'host=127.0.0.1 dbname=postgres replication=database' -c "$own"
-            echo "checkpointer $(<"/proc/$(psql -XAtc "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")/oom_score_adj")"
+            checkpointer=$(psql -XAtc "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+            echo "checkpointer $(<"/proc/$checkpointer/oom_score_adj")"
             echo "postmaster $(<"/proc/$(head -n 1 /tmp/data/postmaster.pid)/oom_score_adj")"
             """,
             new Dictionary<string, string>()
