@@ -20,8 +20,8 @@ static const char *const tracked[] = {
     "search_path", "standard_conforming_strings", "TimeZone", NULL,
 };
 
-/* The server resets these parameters at the start of each transaction. */
-static const char *const transactional[] = {"transaction_isolation", "transaction_read_only", "transaction_deferrable", NULL};
+/* The effect of these parameters ends with the transaction. */
+static const char *const transactional[] = {"seed", "transaction_deferrable", "transaction_isolation", "transaction_read_only", NULL};
 
 /* Drivers set these parameters without being asked to. They do not affect results. */
 static const char *const inconsequential[] = {"client_min_messages", "jit", NULL};
