@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace HAPostgres.Images.Tests;
 
 public class OutOfMemoryTests
@@ -16,6 +18,8 @@ public class OutOfMemoryTests
     public async Task The_kernel_kills_a_session_and_the_server_recovers()
     {
         await using MemberContainers containers = await MemberContainers.Open();
+        // The mounted configuration hides the image's file with this setting.
+        containers.SetParameters("local_preload_libraries: hapostgres_commit");
         string leader = await containers.StartPatroni(0, "data", ports: 1, ["--memory=400m", "--memory-swap=400m"]);
         await MemberContainers.UntilLeader(leader, ports: 1);
         string limit = await MemberContainers.Ask(leader, "cat /sys/fs/cgroup/memory{.max,/memory.limit_in_bytes} 2>/dev/null || true");
@@ -28,7 +32,7 @@ public class OutOfMemoryTests
             Prelude
                 + """
                 psql -Xq -c "CREATE ROLE app LOGIN PASSWORD 'secret'" -c 'GRANT CONNECT ON DATABASE postgres TO app' \
-                  -c "CREATE TABLE filler AS SELECT repeat('x', 1000) FROM generate_series(1, 0)" \
+                  -c 'CREATE TABLE filler (content text)' \
                   -c "INSERT INTO filler SELECT repeat('x', 1000) FROM generate_series(1, 50000)" -c CHECKPOINT
                 python3 - <<'END'
                 import psycopg2
@@ -46,10 +50,8 @@ public class OutOfMemoryTests
         await MemberContainers.Until(leader, "the server accepts writes", Prelude + "psql -Xc 'DELETE FROM filler WHERE false'");
         await MemberContainers.UntilLeader(leader, ports: 1);
         Assert.Equal(before, await MemberContainers.Ask(leader, Survivors));
-        Assert.Matches(
-            @"server process \(PID \d+\) was terminated by signal 9.*\n.*Failed process was running: SELECT set_config",
-            await MemberContainers.Log(leader)
-        );
+        string log = await MemberContainers.Log(leader);
+        Assert.True(Regex.IsMatch(log, @"server process \(PID \d+\) was terminated by signal 9.*\n.*was running: SELECT set_config"), log);
     }
 
     [Fact]
