@@ -41,11 +41,9 @@ COPY shared/require-versions.sh /tmp/
 RUN bash /tmp/require-versions.sh pgbouncer 1.26.1 2 \
  && rm /tmp/require-versions.sh
 
-# message-guard.so depends on the memory layout of 1.26.1 and 1.26.2.
 COPY --from=preloaded /preloaded.so /message-guard.so /usr/local/lib/hapostgres/
-RUN if dpkg --compare-versions "$(dpkg-query --show --showformat='${Version}' pgbouncer)" ge 1.26.3~; then \
-      rm /usr/local/lib/hapostgres/message-guard.so; \
-    fi
+COPY pgbouncer/check-message-guard.sh /tmp/
+RUN bash /tmp/check-message-guard.sh && rm /tmp/check-message-guard.sh
 
 COPY pgbouncer/entrypoint.sh /usr/local/bin/entrypoint
 COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck

@@ -43,6 +43,7 @@ struct stream {
   struct {
     unsigned sent, parsed;
   } *buffer;
+  void *operations;
 };
 
 static int (*next_assign)(struct event *, struct event_base *, evutil_socket_t, short, event_callback_fn, void *);
@@ -162,11 +163,27 @@ static void make_room(size_t socket) {
   capacity = 2 * socket + 1;
 }
 
+static bool is_in_same_program(const void *one, const void *other) {
+  Dl_info first, second;
+
+  return dladdr(one, &first) != 0 && dladdr(other, &second) != 0 && first.dli_fbase == second.dli_fbase;
+}
+
+/* In a new stream, the members at the start, the middle and the end have known values. An added or removed member would displace them. */
+static void check_layout(const struct stream *stream, evutil_socket_t socket, event_callback_fn callback) {
+  if (stream->socket != socket || stream->remaining != 0 || !is_in_same_program(stream->handle, callback) || stream->destination != NULL
+      || stream->buffer != NULL || !is_in_same_program(stream->operations, callback)) {
+    fputs("message-guard: this build of PgBouncer has an unknown memory layout. Update HAPostgres, or use a custom image.\n", stderr);
+    exit(1);
+  }
+}
+
 int event_assign(struct event *event, struct event_base *base, evutil_socket_t socket, short what, event_callback_fn callback, void *own) {
   struct stream *stream = own;
 
   /* The first event that is its own argument belongs to a client, because PgBouncer connects to servers only for clients. */
   if (stream_callback == NULL && own == event) {
+    check_layout(stream, socket, callback);
     stream_callback = callback;
     client_handler = stream->handle;
   }
