@@ -21,7 +21,7 @@ public class PoolerProtocolTests
             Ready
                 + """
                 ask shop <<<'CREATE TABLE item (id int)'
-                python3 - "$pool dbname=shop" <<'END'
+                timeout 40 python3 - "$pool dbname=shop" <<'END'
                 import select, sys, psycopg2
                 importer, other = (psycopg2.connect(sys.argv[1]) for _ in range(2))
                 importer.autocommit = other.autocommit = True
@@ -58,7 +58,7 @@ public class PoolerProtocolTests
             Ready
                 + """
                 ask shop <<<'CREATE TABLE item (id int)'
-                python3 - "$pool" <<'END'
+                timeout 40 python3 - "$pool" <<'END'
                 import ctypes, select, struct, sys, psycopg2
                 def connect(parameters):
                     connection = psycopg2.connect(f'{sys.argv[1]} {parameters}')
@@ -127,7 +127,7 @@ public class PoolerProtocolTests
             s_oneConnection,
             Ready
                 + """
-                python3 - <<'END'
+                timeout 40 python3 - <<'END'
                 import re, socket, ssl, struct
                 for parameters in 'Search_Path\0a', 'options\0-c TimeZone=UTC --search_path=a', 'application_name\0search_path':
                     plain = socket.create_connection(('127.0.0.1', 6432))
@@ -154,10 +154,10 @@ public class PoolerProtocolTests
                 """
                 { "name": "orders", "hosts": ["a", "b", "c"],
                   "postgres": { "roles": ["app"], "databases": [{ "name": "shop", "owner": "app" }] },
-                  "pgbouncer": { "ignoreStartupParameters": ["extra_float_digits", "TimeZone"] } }
+                  "pgbouncer": { "ignoreStartupParameters": ["extra_float_digits", "timezone"] } }
                 """
             ),
-            Ready + """ask shop "options='-c TimeZone=Asia/Tokyo -c extra_float_digits=3'" <<<'SHOW TimeZone'"""
+            Ready + """ask shop "options='-c timezone=Asia/Tokyo -c extra_float_digits=3'" <<<'SHOW TimeZone'"""
         );
 
         Assert.Equal("Asia/Tokyo\n", output);
