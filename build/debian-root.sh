@@ -81,6 +81,10 @@ CONF
   # A testing release is signed for a week only; a mirror may serve an older copy.
   if expired "$1"; then
     echo 'Acquire::Check-Valid-Until "false";' >"$root/etc/apt/apt.conf.d/expired-release"
+  elif [[ $1 == trixie ]] && expired forky; then
+    # PgBouncer comes from testing. This applies only to the main archive, so the security archive must still be current.
+    echo "debian-root.sh: the mirror's copy of Debian testing has expired. The images accept it for a year after its date." >&2
+    echo 'Acquire::Min-ValidTime::Debian "31536000";' >"$root/etc/apt/apt.conf.d/expired-release"
   fi
   rm -f "$root/etc/apt/sources.list"
   sources "$1" "$root" >"$root/etc/apt/sources.list.d/debian.sources"
