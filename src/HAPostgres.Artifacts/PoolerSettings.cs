@@ -24,22 +24,18 @@ internal sealed class PoolerSettings(ClusterTopology topology)
         where !HasOtherMode(role) && (role.ConnectionLimit is not null || Pool.PoolsOf(role.Name) is not null)
         select (role.Name, Of(role));
 
-    /// <summary>The further entries of [databases]. An entry without a host extends the file's entry for that database.</summary>
+    /// <summary>The further entries of [databases]. Each extends a route in the file. An entry with a dbname is a read pool.</summary>
     public IEnumerable<(string Name, string Settings)> DynamicDatabases
     {
         get
         {
-            // HAProxy selects the eligible replicas, and closes the connections to the others.
-            string proxy = Invariant(
-                $"host={ProxySocket.Directory} port={ProxySocket.ReplicasPort}{new ConnectQueries(topology).Replicas}"
-            );
             foreach (DatabaseTopology database in topology.Postgres.Databases)
             {
                 string limit = _limits.Of(database) is int most ? Invariant($"max_db_connections={most}") : "";
                 if (limit.Length > 0)
                     yield return (database.Name, limit);
                 if (Pool.ReadPools)
-                    yield return (database.Name + PgBouncerTopology.ReadSuffix, $"{proxy} dbname={database.Name} {limit}".TrimEnd());
+                    yield return (database.Name + PgBouncerTopology.ReadSuffix, $"dbname={database.Name} {limit}".TrimEnd());
             }
         }
     }

@@ -3,6 +3,8 @@ import random
 import unittest
 
 from hapg_agent.pooler.connection_shares import Budget, Pool, Role, pool_cap
+from hapg_agent.pooler.pool_entries import Entries
+from hapg_agent.pooler.share_connections import Configuration
 
 
 def pool(active=0, idle=0, waiting=0, capacity=25):
@@ -55,6 +57,33 @@ class Shares(unittest.TestCase):
                 limits = budget.decide(roles).limits
                 self.assertLessEqual(sum(max(role.held, role.limit, limits[role.name]) for role in roles), total, f'seed {seed}')
                 self.assertTrue(all(1 <= limits[name] <= ceilings[name] for name in limits), f'seed {seed}')
+
+
+class DynamicEntries(unittest.TestCase):
+    def configuration(self, routes, entries, earlier=()):
+        text = f'[databases]\n* = host=leader\n{routes}\n[users]\njobs = pool_mode=session\n[pgbouncer]\nmax_user_connections = 9'
+        return Configuration(text, entries, earlier)
+
+    def test_each_database_extends_its_route_in_the_file(self):
+        entries = Entries({'small': 'max_db_connections=3', 'old': 'max_db_connections=4', 'small_replicas': 'dbname=small'}, {})
+        self.assertEqual(
+            {
+                'small': 'host=leader max_db_connections=3',
+                'old': 'host=import max_db_connections=4',
+                'small_replicas': 'host=/proxy dbname=monitor dbname=small',
+            },
+            self.configuration('old = host=import\nmonitor_replicas = host=/proxy dbname=monitor', entries).databases,
+        )
+
+    def test_a_read_pool_is_omitted_until_the_file_has_a_route_to_the_replicas(self):
+        self.assertEqual({}, self.configuration('', Entries({'shop_replicas': 'dbname=shop'}, {})).databases)
+
+    def test_a_database_whose_limit_is_removed_keeps_an_entry(self):
+        self.assertEqual({'small': 'host=leader '}, self.configuration('', Entries({}, {}), ['small']).databases)
+
+    def test_the_file_decides_about_a_role_with_its_own_pool_mode(self):
+        entries = Entries({}, {'jobs': 'max_user_connections=1', 'reports': 'max_user_connections=2'})
+        self.assertEqual({'jobs': 9, 'reports': 2}, self.configuration('', entries).ceilings)
 
 
 if __name__ == '__main__':

@@ -58,9 +58,12 @@ class Configuration:
             if name != PGBOUNCER
         }
         routes = sections.get('databases', {})
+        # The connect_query of a route depends on the pool modes, so it must come from the same file.
+        replicas = next((route for route in routes.values() if ' dbname=' in route), None)
         self.databases = {
-            name: value if value.startswith('host=') else f"{routes.get(name) or routes['*']} {value}"
-            for name, value in (dict.fromkeys(earlier, '') | databases).items()
+            name: f'{route} {settings}'
+            for name, settings in (dict.fromkeys(earlier, '') | databases).items()
+            if (route := replicas if settings.startswith('dbname=') else routes.get(name, routes['*']))
         }
 
     def number(self, role: str, key: str) -> int:
