@@ -99,8 +99,8 @@ def write(configuration: Configuration, limits: Limits, names: list[str]) -> Non
         lines.append(f'server_idle_timeout = {INTERVAL}')
     lines += ['[databases]', *(f'{name} = {value}' for name, value in configuration.databases.items()), '[users]']
     if limits.end_lookups:
-        # This is the shortest timeout that a role can have.
-        lines.append(f'{PGBOUNCER} = {configuration.lookups} query_timeout=1')
+        # query_timeout does not apply to a lookup. A lookup has no start time, so this timeout ends every lookup that is in progress.
+        lines.append(f'{PGBOUNCER} = {configuration.lookups} transaction_timeout=1')
     for name in filter(can_be_listed, names):
         settings = configuration.users.get(name, {}) | {'max_user_connections': str(limits.roles.get(name, 1))}
         if cap := limits.caps.get(name):
