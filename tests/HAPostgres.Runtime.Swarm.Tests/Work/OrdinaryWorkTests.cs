@@ -1,3 +1,4 @@
+using HAPostgres.Cluster.Work.Web;
 using Xunit;
 
 namespace HAPostgres.Cluster.Work;
@@ -30,10 +31,10 @@ public sealed class OrdinaryWorkTests(DeployedCluster cluster)
             cluster.Topology.Patroni.Image
         );
         Target[] targets = [plain.Target, .. ports];
-        Kind[] shortKinds = [.. SessionKinds.All, .. DriverKinds.All(plain), DumpKind.Create(plain)];
+        Kind[] shortKinds = [.. SessionKinds.All, .. DriverKinds.All(plain), DumpKind.Create(plain), .. WebKinds.OfClient(cluster.Topology)];
         Comparison comparison = new(plain.Target);
-        await plain.Target.Run("CREATE SCHEMA work");
-        await ports[0].Run("CREATE SCHEMA work");
+        await plain.Target.Run($"CREATE SCHEMA work; {NotesApplication.Schema}");
+        await ports[0].Run($"CREATE SCHEMA work; {NotesApplication.Schema}");
         try
         {
             foreach (Target target in targets)
@@ -43,7 +44,7 @@ public sealed class OrdinaryWorkTests(DeployedCluster cluster)
                 Failed(dead.Paused),
                 .. from port in ports select Failed(() => DisconnectedClients.LeaveNoQuery(port.StartingAt(2))),
                 .. from target in targets from kind in WaitingKinds.All select Failed(() => comparison.Run(target.StartingAt(1), kind)),
-                .. from target in targets select Failed(() => comparison.Run(target, shortKinds)),
+                Failed(RunShortKinds),
             ]);
 
             string[] problems = [.. comparison.Differences(), .. failures.OfType<Exception>().Select(static f => f.Message)];
@@ -51,7 +52,15 @@ public sealed class OrdinaryWorkTests(DeployedCluster cluster)
         }
         finally
         {
-            await ports[0].Run("DROP SCHEMA work CASCADE");
+            await ports[0].Run("DROP SCHEMA work CASCADE; DROP TABLE notes");
+        }
+
+        async Task RunShortKinds()
+        {
+            await Task.WhenAll(targets.Select(target => comparison.Run(target, shortKinds)));
+            // This kind needs most connections of the plain server, and its logins need both CPUs.
+            foreach (Target target in targets)
+                await comparison.Run(target, WebKinds.TwoInstances);
         }
     }
 
