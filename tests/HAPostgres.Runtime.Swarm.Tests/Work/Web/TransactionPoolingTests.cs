@@ -22,7 +22,7 @@ public sealed class TransactionPoolingTests(DeployedCluster cluster)
 
             string rejected = await plain.Read(50);
             TestContext.Current.TestOutputHelper!.WriteLine(rejected);
-            Assert.Matches("^50 .*REMEDY", rejected);
+            Assert.Matches(@"^50 0A000: the setting ""app\.tenant"" .* set_config\(name, value, true\) in a transaction", rejected);
             Assert.Equal(rejected, await session.Read(50));
 
             Assert.Equal("50 own rows", await transaction.Read(50));
