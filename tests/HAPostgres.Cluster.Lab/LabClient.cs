@@ -11,16 +11,17 @@ internal sealed class LabClient : IAsyncDisposable
     /// <summary>The network namespace, as a file.</summary>
     public string Network { get; }
 
+    public required string Address { get; init; }
+
     /// <param name="number">From 1 to 20. The addresses begin at .231, above those of <see cref="LabAddresses"/>.</param>
     public static async Task<LabClient> Add(Lab lab, int number)
     {
-        LabClient client = new(lab, $"client{number}");
-        string address = $"{lab.ThisMachine[..lab.ThisMachine.LastIndexOf('.')]}.{230 + number}/24";
+        LabClient client = new(lab, $"client{number}") { Address = $"{lab.ThisMachine[..lab.ThisMachine.LastIndexOf('.')]}.{230 + number}" };
         await File.WriteAllTextAsync(client.Network, "");
         await Run("unshare", $"--net={client.Network}", "true");
         await Ip(client._bridge, "link", "add", client._link, "type", "veth", "peer", "name", "eth0", "netns", client.Network);
         await Ip(client._bridge, "link", "set", client._link, "master", "br0", "up");
-        await Ip(client.Network, "address", "add", address, "dev", "eth0");
+        await Ip(client.Network, "address", "add", $"{client.Address}/24", "dev", "eth0");
         await Ip(client.Network, "link", "set", "eth0", "up");
         return client;
     }

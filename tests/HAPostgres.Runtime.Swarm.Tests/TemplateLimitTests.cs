@@ -25,9 +25,12 @@ public sealed class TemplateLimitTests
         await KeepSessionsWhileDatabasesAreAdded(swarm, manifest);
         await UseAllPorts(swarm, s_databases[..1]);
         await UseAllPorts(swarm, s_databases);
-        await using LabClient greedy = await LabClient.Add(swarm.Lab, 1);
-        foreach (int port in s_ports)
+        foreach ((int index, int port) in s_ports.Index())
+        {
+            // doctor also reports earlier rejections, so each port gets another address.
+            await using LabClient greedy = await LabClient.Add(swarm.Lab, index + 1);
             await ServeOthersWhilePortIsFull(swarm, manifest, greedy, port);
+        }
     }
 
     private static async Task KeepSessionsWhileDatabasesAreAdded(ManifestSwarm swarm, JsonNode manifest)
@@ -69,7 +72,9 @@ public sealed class TemplateLimitTests
     {
         await using HeldSessions taken = new(),
             others = new();
-        int[] counts = await Task.WhenAll(TemplateManifest.Hosts.Select(h => taken.OpenUntilRejected(greedy, Login(swarm, h, port, "shop"))));
+        int[] counts = await Task.WhenAll(
+            TemplateManifest.Hosts.Select(h => taken.OpenUntilRejected(greedy, Login(swarm, h, port, "shop")))
+        );
         Log($"One address opened {string.Join(", ", counts)} connections on port {port}.");
         Assert.All(counts, static count => Assert.True(count >= Connections, $"A host accepted only {count} connections."));
 
@@ -77,9 +82,9 @@ public sealed class TemplateLimitTests
         ShellResult doctor = await swarm.Run(manifest.ToJsonString(), "doctor");
 
         Log(doctor.Output);
-        Assert.Contains(doctor.Output.Split('\n'), line =>
-            line.Contains("maxConnectionsPerSource", StringComparison.Ordinal) && line.Contains($"{port}", StringComparison.Ordinal)
-        );
+        string[] problems = [.. doctor.Output.Split('\n').Where(static line => line.Contains(": problem: ", StringComparison.Ordinal))];
+        Assert.All(problems, static problem => Assert.Contains("maxConnectionsPerSource", problem, StringComparison.Ordinal));
+        Assert.Equal(TemplateManifest.Hosts.Length, problems.Count(p => p.Contains(greedy.Address, StringComparison.Ordinal)));
     }
 
     private static string Login(ManifestSwarm swarm, string host, int port, string role) =>
@@ -95,7 +100,10 @@ public sealed class TemplateLimitTests
     {
         string[] list = ["ps", "--quiet", $"--filter=label=com.docker.stack.namespace={swarm.Topology.Name}"];
         ShellResult[] hosts = await Task.WhenAll(TemplateManifest.Hosts.Select(host => swarm.Lab.Docker(host, list)));
-        string[] containers = [.. hosts.SelectMany(static h => h.Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)).Order()];
+        string[] containers =
+        [
+            .. hosts.SelectMany(static h => h.Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)).Order(),
+        ];
         Assert.NotEmpty(containers);
         return containers;
     }

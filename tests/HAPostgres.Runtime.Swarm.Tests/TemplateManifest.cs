@@ -16,7 +16,9 @@ internal static class TemplateManifest
             .Replace("BACKUP_HOST", Hosts[^1], StringComparison.Ordinal);
         JsonNode manifest = JsonNode.Parse(text, documentOptions: new() { CommentHandling = JsonCommentHandling.Skip })!;
         string host = manifest["hosts"]![0]!.ToJsonString();
-        manifest["hosts"] = new JsonArray([.. Hosts.Select(name => JsonNode.Parse(host.Replace("HOST_LIST", name, StringComparison.Ordinal)))]);
+        manifest["hosts"] = new JsonArray([
+            .. Hosts.Select(name => JsonNode.Parse(host.Replace("HOST_LIST", name, StringComparison.Ordinal))),
+        ]);
         manifest["haproxy"] = new JsonObject { ["maxConnections"] = 2000 };
         return manifest;
     }

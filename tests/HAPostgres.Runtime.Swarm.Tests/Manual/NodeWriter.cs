@@ -26,7 +26,10 @@ internal sealed class NodeWriter : IDisposable
     {
         (Name, Address) = ($"{driver} {machine.Name}", address);
         _process = Process.Start(
-            new ProcessStartInfo("nsenter", [$"--net={machine.Network}", "unshare", "--mount", "sh", "-ec", WithResolver, "sh", driver, address])
+            new ProcessStartInfo(
+                "nsenter",
+                [$"--net={machine.Network}", "unshare", "--mount", "sh", "-ec", WithResolver, "sh", driver, address]
+            )
             {
                 WorkingDirectory = machine.Project,
                 RedirectStandardOutput = true,
@@ -54,7 +57,10 @@ internal sealed class NodeWriter : IDisposable
     public async Task WaitForRounds(int rounds)
     {
         int expected = Events("written").Length + rounds;
-        await LabCluster.Until(() => Task.FromResult(_process.HasExited || Events("written").Length >= expected), $"{Name} does not write.");
+        await LabCluster.Until(
+            () => Task.FromResult(_process.HasExited || Events("written").Length >= expected),
+            $"{Name} does not write."
+        );
         if (_process.HasExited)
             throw new InvalidOperationException($"{Name} exited:\n{string.Join('\n', _output)}");
     }

@@ -72,7 +72,9 @@ public sealed class OneHostNameTests : IDisposable
 
     private async Task InstallPackages()
     {
-        foreach (string file in Directory.GetFiles(Path.Combine(Repository.Root, "tests", "HAPostgres.Runtime.Swarm.Tests", "Manual", "node")))
+        foreach (
+            string file in Directory.GetFiles(Path.Combine(Repository.Root, "tests", "HAPostgres.Runtime.Swarm.Tests", "Manual", "node"))
+        )
             File.Copy(file, Path.Combine(_work.FullName, Path.GetFileName(file)));
         string[] install = ["ci", "--prefix", _work.FullName, "--engine-strict", "--ignore-scripts", "--no-audit", "--no-fund"];
         (await Shell.Run("npm", install, LabCluster.Bound)).Succeeded();
@@ -100,7 +102,11 @@ public sealed class OneHostNameTests : IDisposable
         string[] run = ["run", "--detach", $"--network={swarm.Topology.Networks.Application}", "--no-healthcheck", "--entrypoint=sleep"];
         string id = (await swarm.Lab.Docker(host, [.. run, swarm.Topology.Patroni.Image, "infinity"])).Succeeded().Output.Trim();
         // Docker reports process IDs of the host's namespace, so the process is found by its control group.
-        ShellResult found = await Shell.Run("sh", ["-c", $"grep --files-with-matches --no-messages {id} /proc/[0-9]*/cgroup"], LabCluster.Bound);
+        ShellResult found = await Shell.Run(
+            "sh",
+            ["-c", $"grep --files-with-matches --no-messages {id} /proc/[0-9]*/cgroup"],
+            LabCluster.Bound
+        );
         return $"{Path.GetDirectoryName(found.Output.Trim())}/ns/net";
     }
 

@@ -31,7 +31,13 @@ public sealed class OrdinaryWorkTests(DeployedCluster cluster)
             cluster.Topology.Patroni.Image
         );
         Target[] targets = [plain.Target, .. ports];
-        Kind[] shortKinds = [.. SessionKinds.All, .. DriverKinds.All(plain), DumpKind.Create(plain), .. WebKinds.OfClient(cluster.Topology)];
+        Kind[] shortKinds =
+        [
+            .. SessionKinds.All,
+            .. DriverKinds.All(plain),
+            DumpKind.Create(plain),
+            .. WebKinds.OfClient(cluster.Topology),
+        ];
         Comparison comparison = new(plain.Target);
         await plain.Target.Run($"CREATE SCHEMA work; {NotesApplication.Schema}");
         await ports[0].Run($"CREATE SCHEMA work; {NotesApplication.Schema}");

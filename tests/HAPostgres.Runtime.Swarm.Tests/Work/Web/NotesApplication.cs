@@ -41,17 +41,19 @@ internal static class NotesApplication
     public static Task<Visitors> StartPlain(string connectionString) => Start(TenantScope.Session, builder =>
         {
             builder.Services.AddSingleton(_ => NpgsqlDataSource.Create(connectionString));
-            builder.Services.AddDbContextFactory<NoteContext>((services, options) =>
-                options.UseNpgsql(services.GetRequiredService<NpgsqlDataSource>()).AddInterceptors(services.GetServices<IInterceptor>())
+            builder.Services.AddDbContextFactory<NoteContext>(
+                (services, options) =>
+                    options.UseNpgsql(services.GetRequiredService<NpgsqlDataSource>()).AddInterceptors(services.GetServices<IInterceptor>())
             );
         });
 
-    public static Task<Visitors> StartWithClient(ClusterTopology cluster, string connectionString, TenantScope scope) => Start(scope, builder =>
+    public static Task<Visitors> StartWithClient(ClusterTopology cluster, string connectionString, TenantScope scope) =>
+        Start(scope, builder =>
         {
             builder.Configuration[$"HAPostgres:{cluster.Name}:ConnectionString"] = connectionString;
             builder.AddHAPostgres(new(cluster, Target.Role, new(Target.Role), Duration.FromSeconds(30)));
-            builder.Services.AddDbContextFactory<NoteContext>((services, options) =>
-                options.UseHAPostgres(services).AddInterceptors(services.GetServices<IInterceptor>())
+            builder.Services.AddDbContextFactory<NoteContext>(
+                (services, options) => options.UseHAPostgres(services).AddInterceptors(services.GetServices<IInterceptor>())
             );
         });
 

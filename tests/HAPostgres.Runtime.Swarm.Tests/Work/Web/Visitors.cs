@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Microsoft.AspNetCore.Builder;
 
 namespace HAPostgres.Cluster.Work.Web;

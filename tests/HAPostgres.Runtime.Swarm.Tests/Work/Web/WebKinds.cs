@@ -9,12 +9,13 @@ internal static class WebKinds
     private const string ApplicationName = "notes";
 
     /// <summary>The first instance keeps its connections. The plain server has no room for another 50.</summary>
-    public static Kind TwoInstances { get; } = new("Two instances of a web application", "first: 50 own rows; second: 40 own rows", async target =>
-            {
-                await using Visitors first = await NotesApplication.StartPlain(ConnectionString(target)),
-                    second = await NotesApplication.StartPlain(ConnectionString(target));
-                return $"first: {await first.Read(50)}; second: {await second.Read(40)}";
-            });
+    public static Kind TwoInstances { get; } =
+        new("Two instances of a web application", "first: 50 own rows; second: 40 own rows", async target =>
+        {
+            await using Visitors first = await NotesApplication.StartPlain(ConnectionString(target)),
+                second = await NotesApplication.StartPlain(ConnectionString(target));
+            return $"first: {await first.Read(50)}; second: {await second.Read(40)}";
+        });
 
     /// <summary>The application with HAPostgres.Client. Its sessions are terminated during the requests, so the client must retry.</summary>
     public static IEnumerable<Kind> OfClient(ClusterTopology cluster) =>
@@ -48,6 +49,8 @@ internal static class WebKinds
     public static async Task Terminate(Target target) =>
         Assert.NotEqual(
             "0",
-            await target.Run($"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = '{target.Own(ApplicationName)}'")
+            await target.Run(
+                $"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = '{target.Own(ApplicationName)}'"
+            )
         );
 }
