@@ -16,7 +16,10 @@ internal sealed class LabClient : IAsyncDisposable
     /// <param name="number">From 1 to 20. The addresses begin at .231, above those of <see cref="LabAddresses"/>.</param>
     public static async Task<LabClient> Add(Lab lab, int number)
     {
-        LabClient client = new(lab, $"client{number}") { Address = $"{lab.ThisMachine[..lab.ThisMachine.LastIndexOf('.')]}.{230 + number}" };
+        LabClient client = new(lab, $"client{number}")
+        {
+            Address = $"{lab.ThisMachine[..lab.ThisMachine.LastIndexOf('.')]}.{230 + number}",
+        };
         await File.WriteAllTextAsync(client.Network, "");
         await Run("unshare", $"--net={client.Network}", "true");
         await Ip(client._bridge, "link", "add", client._link, "type", "veth", "peer", "name", "eth0", "netns", client.Network);

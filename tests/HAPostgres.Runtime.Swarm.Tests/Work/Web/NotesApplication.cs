@@ -1,8 +1,10 @@
 using System.Data;
+using System.Data.Common;
 using HAPostgres.Client;
 using HAPostgres.Cluster.Manual;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -17,6 +19,14 @@ internal enum TenantScope
 {
     Session,
     Transaction,
+}
+
+/// <summary>How the endpoints below a path access the database.</summary>
+internal enum Endpoints
+{
+    SingleStatements,
+    Transactions,
+    WithoutContext,
 }
 
 /// <summary>The ASP.NET Core application of docs/row-level-security.md. A header takes the place of authentication.</summary>
@@ -72,10 +82,11 @@ internal static class NotesApplication
         WebApplication app = builder.Build();
         app.Urls.Add("http://127.0.0.1:0");
         app.Use(AuthenticateAndReportErrors);
-        MapSingleStatements(app.MapGroup($"/{TenantScope.Session}"));
-        MapTransactions(app.MapGroup($"/{TenantScope.Transaction}"));
+        MapSingleStatements(app.MapGroup($"/{Endpoints.SingleStatements}"));
+        MapTransactions(app.MapGroup($"/{Endpoints.Transactions}"));
+        app.MapGet($"/{Endpoints.WithoutContext}/notes", ReadWithoutContext);
         await app.StartAsync();
-        return new(app, gate) { Endpoints = scope };
+        return new(app, gate, scope == TenantScope.Session ? Endpoints.SingleStatements : Endpoints.Transactions);
     }
 
     private static void MapSingleStatements(RouteGroupBuilder app)
@@ -92,6 +103,13 @@ internal static class NotesApplication
         app.MapPost("/notes", (string body, IDbContextFactory<NoteContext> contexts, CancellationToken cancel) =>
             contexts.RunAsync((context, cancel) => Store(context, body, cancel), cancel)
         );
+    }
+
+    /// <summary>Shares the contexts' pool, but no interceptor runs.</summary>
+    private static async Task<IResult> ReadWithoutContext([FromServices] HAPostgresDataSource database, CancellationToken cancel)
+    {
+        await using DbCommand query = database.Pool.CreateCommand("SELECT json_agg(notes)::text FROM notes");
+        return Results.Text((string?)await query.ExecuteScalarAsync(cancel), "application/json");
     }
 
     private static Task<int> Store(NoteContext context, string body, CancellationToken cancel)

@@ -28,8 +28,7 @@ public sealed class TransactionPoolingTests(DeployedCluster cluster)
             Assert.Equal("50 own rows", await transaction.Read(50));
             Assert.Equal("50 own rows", await transaction.Write(50, () => WebKinds.Terminate(pool)));
             Assert.Equal("50 no tenant", await transaction.ReadWithoutTenant(50));
-            transaction.Endpoints = TenantScope.Session;
-            Assert.Equal("50 no tenant", await transaction.Read(50));
+            Assert.Equal("50 no tenant", await transaction.ReadThrough(Endpoints.SingleStatements, 50));
         }
         finally
         {

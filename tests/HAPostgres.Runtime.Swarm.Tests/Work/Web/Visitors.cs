@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Builder;
 namespace HAPostgres.Cluster.Work.Web;
 
 /// <summary>Sends concurrent requests of different tenants to a <see cref="NotesApplication"/>, and counts the outcomes.</summary>
-internal sealed class Visitors(WebApplication application, ConnectionGate gate) : IAsyncDisposable
+internal sealed class Visitors(WebApplication application, ConnectionGate gate, Endpoints usual) : IAsyncDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
     {
@@ -11,11 +11,10 @@ internal sealed class Visitors(WebApplication application, ConnectionGate gate) 
         Timeout = Comparison.Bound,
     };
 
-    /// <summary>Selects the endpoints that run single statements, or those that run transactions.</summary>
-    public TenantScope Endpoints { get; set; }
-
     /// <param name="fault">Runs while every request has an open connection.</param>
-    public Task<string> Read(int tenants, Func<Task>? fault = null) => Together(tenants, tenant => Find(tenant, "first"), fault);
+    public Task<string> Read(int tenants, Func<Task>? fault = null) => Together(tenants, tenant => Find(usual, tenant), fault);
+
+    public Task<string> ReadThrough(Endpoints endpoints, int tenants) => Together(tenants, tenant => Find(endpoints, tenant), null);
 
     /// <summary>Each tenant stores a note, and must then find it once.</summary>
     /// <param name="fault">Runs while every request has an open connection.</param>
@@ -26,12 +25,12 @@ internal sealed class Visitors(WebApplication application, ConnectionGate gate) 
 
         async Task<string> StoreAndFind(int tenant)
         {
-            using HttpResponseMessage response = await Send(HttpMethod.Post, tenant, $"?body={tenant}:{text}");
-            return response.IsSuccessStatusCode ? await Find(tenant, text) : await response.Content.ReadAsStringAsync();
+            using HttpResponseMessage response = await Send(HttpMethod.Post, usual, tenant, $"?body={tenant}:{text}");
+            return response.IsSuccessStatusCode ? await Find(usual, tenant, text) : await response.Content.ReadAsStringAsync();
         }
     }
 
-    public Task<string> ReadWithoutTenant(int requests) => Together(requests, _ => Find(null, "first"), null);
+    public Task<string> ReadWithoutTenant(int requests) => Together(requests, _ => Find(usual, null), null);
 
     public async ValueTask DisposeAsync()
     {
@@ -50,9 +49,9 @@ internal sealed class Visitors(WebApplication application, ConnectionGate gate) 
         return string.Join(", ", (await Task.WhenAll(visits)).CountBy(static o => o).Select(static c => $"{c.Value} {c.Key}").Order());
     }
 
-    private async Task<string> Find(int? tenant, string text)
+    private async Task<string> Find(Endpoints endpoints, int? tenant, string text = "first")
     {
-        using HttpResponseMessage response = await Send(HttpMethod.Get, tenant);
+        using HttpResponseMessage response = await Send(HttpMethod.Get, endpoints, tenant);
         if (!response.IsSuccessStatusCode)
             return await response.Content.ReadAsStringAsync();
         Note[] notes = (await response.Content.ReadFromJsonAsync<Note[]>())!;
@@ -61,9 +60,9 @@ internal sealed class Visitors(WebApplication application, ConnectionGate gate) 
         return notes.Count(n => n.Body == $"{tenant}:{text}") == 1 ? "own rows" : "missing or repeated rows";
     }
 
-    private async Task<HttpResponseMessage> Send(HttpMethod method, int? tenant, string query = "")
+    private async Task<HttpResponseMessage> Send(HttpMethod method, Endpoints endpoints, int? tenant, string query = "")
     {
-        using HttpRequestMessage request = new(method, $"/{Endpoints}/notes{query}");
+        using HttpRequestMessage request = new(method, $"/{endpoints}/notes{query}");
         if (tenant is not null)
             request.Headers.Add(NotesApplication.TenantHeader, $"{tenant}");
         return await _http.SendAsync(request);

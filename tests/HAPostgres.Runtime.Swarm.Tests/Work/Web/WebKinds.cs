@@ -23,13 +23,14 @@ internal static class WebKinds
         from writes in (bool[])[false, true]
         select new Kind(
             $"Tenants that {(writes ? "write" : "read")}, set for each {scope.ToString().ToLowerInvariant()}",
-            "5 own rows; after a retry: 5 own rows; without a tenant: 5 no tenant",
+            "5 own rows; after a retry: 5 own rows; without a context: 5 no tenant; without a user: 5 no tenant",
             async target =>
             {
                 await using Visitors visitors = await NotesApplication.StartWithClient(cluster, ConnectionString(target), scope);
                 string first = await visitors.Read(5);
                 string retried = await (writes ? visitors.Write(5, () => Terminate(target)) : visitors.Read(5, () => Terminate(target)));
-                return $"{first}; after a retry: {retried}; without a tenant: {await visitors.ReadWithoutTenant(5)}";
+                string direct = await visitors.ReadThrough(Endpoints.WithoutContext, 5);
+                return $"{first}; after a retry: {retried}; without a context: {direct}; without a user: {await visitors.ReadWithoutTenant(5)}";
             },
             writes
         );
