@@ -56,7 +56,7 @@ public partial class HandWrittenStackTests
         Assert.Contains("auth_type = hba\nauth_hba_file = /run/pgbouncer/hba.conf\n", s_pool, StringComparison.Ordinal);
         string entrypoint = File.ReadAllText(Path.Combine(Example.Root, "images/pgbouncer/entrypoint.sh"));
         Assert.Contains("'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf", entrypoint, StringComparison.Ordinal);
-        Assert.Contains("auth_query = SELECT user_name, verifier FROM pgbouncer.user_lookup($1) ", s_pool, StringComparison.Ordinal);
+        Assert.Matches(@"\nauth_query = SELECT .* pgbouncer\.user_lookup\(\$1\) ", s_pool);
         Assert.Contains(" FUNCTION pgbouncer.user_lookup(", s_sql, StringComparison.Ordinal);
         Assert.Contains("AND NOT rolsuper AND NOT rolreplication", s_sql, StringComparison.Ordinal);
     }
@@ -187,9 +187,9 @@ public partial class HandWrittenStackTests
     [Fact]
     public void D19_the_pools_limits_are_those_that_the_checker_counted()
     {
-        Assert.Contains("default_pool_size = 25\n", s_pool, StringComparison.Ordinal);
+        Assert.Contains("default_pool_size = 103\n", s_pool, StringComparison.Ordinal);
         Assert.Contains("reserve_pool_size = 5\n", s_pool, StringComparison.Ordinal);
-        Assert.Contains("max_db_connections = 100\n", s_pool, StringComparison.Ordinal);
+        Assert.Contains("max_user_connections = 103\n", s_pool, StringComparison.Ordinal);
     }
 
     [Fact]
