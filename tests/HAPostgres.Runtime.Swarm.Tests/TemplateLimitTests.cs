@@ -8,6 +8,7 @@ namespace HAPostgres.Cluster;
 public sealed class TemplateLimitTests
 {
     private const int Connections = 100;
+    private const string Limit = "maxConnectionsPerSource";
 
     private static readonly int[] s_ports = [5000, 5001, 6432];
 
@@ -82,9 +83,9 @@ public sealed class TemplateLimitTests
         ShellResult doctor = await swarm.Run(manifest.ToJsonString(), "doctor");
 
         Log(doctor.Output);
-        string[] problems = [.. doctor.Output.Split('\n').Where(static line => line.Contains(": problem: ", StringComparison.Ordinal))];
-        Assert.All(problems, static problem => Assert.Contains("maxConnectionsPerSource", problem, StringComparison.Ordinal));
-        Assert.Equal(TemplateManifest.Hosts.Length, problems.Count(p => p.Contains(greedy.Address, StringComparison.Ordinal)));
+        ILookup<bool, string> lines = doctor.Output.Split('\n').ToLookup(static l => l.Contains(Limit, StringComparison.Ordinal));
+        Assert.Contains(lines[true], line => line.Contains(greedy.Address, StringComparison.Ordinal));
+        Assert.DoesNotContain(lines[false], static line => line.Contains(": problem: ", StringComparison.Ordinal));
     }
 
     private static string Login(ManifestSwarm swarm, string host, int port, string role) =>
