@@ -6,7 +6,7 @@ namespace HAPostgres.Cluster.Manual;
 
 /// <summary>Where a <see cref="NodeWriter"/> runs, and how it resolves the cluster's name.</summary>
 /// <param name="Network">The network namespace, as a file.</param>
-/// <param name="Project">The directory with the program, and with the files <c>hosts</c> and <c>resolv.conf</c> that it sees in /etc.</param>
+/// <param name="Project">The directory with the program, and with its <c>hosts</c> and <c>resolv.conf</c> files.</param>
 internal sealed record NodeMachine(string Name, string Network, string Project);
 
 /// <summary>A running node/writer.js.</summary>

@@ -9,7 +9,7 @@ public sealed class OneHostNameTests : IDisposable
     private const string ManualPage = "connecting.md";
     private const string Name = "db.example.com";
 
-    /// <summary>The longest downtime that the configuration may have, in seconds. Without its timeout, the writers wait for minutes.</summary>
+    /// <summary>The longest acceptable downtime, in seconds. Without the timeout, the writers wait for minutes.</summary>
     private const double Objective = 10;
 
     private readonly DirectoryInfo _work = Directory.CreateTempSubdirectory("hapostgres-node-");

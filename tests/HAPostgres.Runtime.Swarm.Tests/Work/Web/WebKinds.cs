@@ -17,7 +17,7 @@ internal static class WebKinds
             return $"first: {await first.Read(50)}; second: {await second.Read(40)}";
         });
 
-    /// <summary>The application with HAPostgres.Client. Its sessions are terminated during the requests, so the client must retry.</summary>
+    /// <summary>The application with HAPostgres.Client. Its sessions are terminated during requests, so the client must retry.</summary>
     public static IEnumerable<Kind> OfClient(ClusterTopology cluster) =>
         from scope in Enum.GetValues<TenantScope>()
         from writes in (bool[])[false, true]
@@ -30,7 +30,8 @@ internal static class WebKinds
                 string first = await visitors.Read(5);
                 string retried = await (writes ? visitors.Write(5, () => Terminate(target)) : visitors.Read(5, () => Terminate(target)));
                 string direct = await visitors.ReadThrough(Endpoints.WithoutContext, 5);
-                return $"{first}; after a retry: {retried}; without a context: {direct}; without a user: {await visitors.ReadWithoutTenant(5)}";
+                string anonymous = await visitors.ReadWithoutTenant(5);
+                return $"{first}; after a retry: {retried}; without a context: {direct}; without a user: {anonymous}";
             },
             writes
         );
