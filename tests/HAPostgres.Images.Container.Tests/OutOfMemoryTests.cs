@@ -13,7 +13,7 @@ public class OutOfMemoryTests
 
         """;
 
-    /// <summary>Each session stays smaller than Patroni and than the checkpointer, which has written all shared buffers.</summary>
+    /// <summary>Each session stays smaller than the checkpointer, which has written all shared buffers.</summary>
     [LongFact]
     public async Task The_kernel_kills_a_session_and_the_server_recovers()
     {
