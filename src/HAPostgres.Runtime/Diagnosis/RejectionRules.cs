@@ -17,8 +17,11 @@ internal sealed class RejectionRules(ClusterTopology manifest, ClusterState stat
         from rejection in State.Rejections.SelectMany(static log => log.Known ?? [])
         where State.At - rejection.At < s_recent
         orderby rejection.At descending
-        group rejection by (rejection.Service, rejection.Host, rejection.Limit) into same
+        group rejection by (rejection.Service, rejection.Host, rejection.Limit, IsCurrent(rejection)) into same
         select Of(same.First(), PlainText.Escape(List(same.Take(NamesShown).Select(static r => r.Name))));
+
+    /// <summary>ConnectionRules reports a problem while one of the other limits is reached. It cannot see the clients' addresses.</summary>
+    private bool IsCurrent(Rejection rejection) => rejection.Limit == ConnectionLimit.Source && State.At - rejection.At < s_current;
 
     private Finding Of(Rejection last, string names)
     {
@@ -40,8 +43,7 @@ internal sealed class RejectionRules(ClusterTopology manifest, ClusterState stat
             ConnectionLimit.Role => ($"the limit of role {names} (connectionLimit)", $"{Fewer}, or raise the role's connectionLimit"),
             _ => ($"the limit of database {names} (connectionLimit)", $"{Fewer}, or raise the database's connectionLimit"),
         };
-        // ConnectionRules reports a problem for as long as one of the other limits is reached. It cannot see the clients' addresses.
-        bool isCurrent = last.Limit == ConnectionLimit.Source && State.At - last.At < s_current;
+        bool isCurrent = IsCurrent(last);
         string what = $"clients were rejected in the last {(isCurrent ? "minute" : "ten minutes")} at {limit}";
         string where = last.Service is ServiceNames.HAProxy or ServiceNames.PgBouncer ? $"{last.Service} on {last.Host}" : last.Service;
         Finding finding = new("clients-rejected", isCurrent ? Severity.Problem : Severity.Warning, where, what) { Subject = last.Host };
