@@ -7,6 +7,18 @@ namespace HAPostgres.Client;
 /// <summary>Starts a transaction for a command that needs one, and sets the timeouts of migrations.</summary>
 internal sealed class CommandInterceptor : DbCommandInterceptor
 {
+    private const string LeftOut = "ns.nspname NOT IN ('pg_catalog', 'information_schema'";
+
+    /// <summary>
+    /// Excludes the schema hapostgres from the provider's check for tables, because EnsureCreated does nothing in a database that has any.
+    /// </summary>
+    public override DbCommand CommandInitialized(CommandEndEventData eventData, DbCommand result)
+    {
+        if (eventData is { CommandSource: CommandSource.Unknown, ExecuteMethod: DbCommandMethod.ExecuteScalar })
+            result.CommandText = result.CommandText.Replace(LeftOut, LeftOut + ", 'hapostgres'", StringComparison.Ordinal);
+        return result;
+    }
+
     public override InterceptionResult<int> NonQueryExecuting(
         DbCommand command,
         CommandEventData eventData,

@@ -45,6 +45,12 @@ internal sealed class ContextSession
 
     public static ContextSession Of(DbContext context) => s_sessions.GetValue(context, static c => new(c));
 
+    /// <returns>Null if the context uses another provider.</returns>
+    public static ContextSession? Find(DbContext context) =>
+        s_sessions.TryGetValue(context, out ContextSession? session) ? session
+        : context.GetService<IDbContextOptions>().FindExtension<HAPostgresOptionsExtension>() is null ? null
+        : Of(context);
+
     public DbContext Context { get; }
 
     public HAPostgresDataSource Database { get; }
@@ -60,6 +66,9 @@ internal sealed class ContextSession
 
     /// <summary>The last transaction that EF Core started.</summary>
     public StartedTransaction? Transaction { get; set; }
+
+    /// <summary>Whether the transaction that EF Core is about to start is that of <c>ReadAsync</c>.</summary>
+    public bool BeginsReadOnly { get; set; }
 
     /// <summary>The transaction around a single command, which EF Core does not know.</summary>
     public NpgsqlTransaction? CommandTransaction { get; set; }
@@ -89,8 +98,11 @@ internal sealed class ContextSession
 
     public bool HasSystemTransaction => SystemTransaction is not null;
 
+    /// <summary>The provider searches the connection string whenever it is asked for the ambient transaction.</summary>
     private Transaction? SystemTransaction =>
-        Connection is ITransactionEnlistmentManager manager ? manager.EnlistedTransaction ?? manager.CurrentAmbientTransaction : null;
+        Connection is ITransactionEnlistmentManager manager
+            ? manager.EnlistedTransaction ?? (System.Transactions.Transaction.Current is null ? null : manager.CurrentAmbientTransaction)
+            : null;
 
     public bool HasTransaction => Unit is not null || Connection.CurrentTransaction is not null || HasSystemTransaction;
 
@@ -197,9 +209,12 @@ internal sealed class ContextSession
 }
 
 /// <summary>What is known about a transaction that EF Core started.</summary>
-internal sealed class StartedTransaction(Guid id)
+internal sealed class StartedTransaction(Guid id, bool isRead)
 {
     public Guid Id => id;
+
+    /// <summary>Whether it is the read-only transaction of <c>ReadAsync</c>.</summary>
+    public bool IsRead => isRead;
 
     /// <summary>Why the outcome table is not available. This matters only if the transaction writes.</summary>
     public Exception? MissingOutcomes { get; set; }

@@ -47,13 +47,23 @@ internal sealed class ContextUnit : IDisposable
     )
     {
         DatabaseFacade database = session.Context.Database;
-        IDbContextTransaction transaction = await database.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
+        IDbContextTransaction transaction;
+        session.BeginsReadOnly = readOnly;
+        try
+        {
+            transaction = await database.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            session.BeginsReadOnly = false;
+        }
         await using (transaction.ConfigureAwait(false))
         {
             using ContextUnit unit = new(session, level);
             try
             {
-                if (readOnly)
+                // An interceptor of the application can supply the transaction.
+                if (readOnly && session.Transaction?.Id != transaction.TransactionId)
                     await database.ExecuteSqlRawAsync("SET TRANSACTION READ ONLY", cancel).ConfigureAwait(false);
                 T result = await work(cancel).ConfigureAwait(false);
                 if (database.CurrentTransaction != transaction || unit._connection.State != ConnectionState.Open)

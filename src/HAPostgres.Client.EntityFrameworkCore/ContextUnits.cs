@@ -18,7 +18,7 @@ internal static class ContextUnits
         CancellationToken cancel
     )
     {
-        ContextSession? session = SessionOf(context);
+        ContextSession? session = ContextSession.Find(context);
         if (Joins(context, session, level))
             return await work(cancel).ConfigureAwait(false);
         RetryGuard guard = new(reused: context);
@@ -43,7 +43,7 @@ internal static class ContextUnits
         TContext? unused = await contexts.CreateDbContextAsync(cancel).ConfigureAwait(false);
         try
         {
-            ContextSession? session = SessionOf(unused);
+            ContextSession? session = ContextSession.Find(unused);
             return await (
                 Joins(unused, session, level) ? work(unused, cancel) : StrategyOf(unused, session).ExecuteAsync(NextAsync, cancel)
             ).ConfigureAwait(false);
@@ -59,14 +59,11 @@ internal static class ContextUnits
             (TContext context, unused) = (unused ?? await contexts.CreateDbContextAsync(token).ConfigureAwait(false), null);
             await using (context.ConfigureAwait(false))
             {
-                Operation? operation = SessionOf(context) is { } session ? new(session, OperationKind.Unit, guard) : null;
+                Operation? operation = ContextSession.Find(context) is { } session ? new(session, OperationKind.Unit, guard) : null;
                 return await AttemptAsync(context, operation, guard, level, readOnly, t => work(context, t), token).ConfigureAwait(false);
             }
         }
     }
-
-    private static ContextSession? SessionOf(DbContext context) =>
-        context.GetService<IDbContextOptions>().FindExtension<HAPostgresOptionsExtension>() is null ? null : ContextSession.Of(context);
 
     private static bool Joins(DbContext context, ContextSession? session, IsolationLevel level) =>
         session is null ? context.Database.CurrentTransaction is not null : ContextUnit.Joins(session, level);
@@ -74,9 +71,9 @@ internal static class ContextUnits
     private static IExecutionStrategy StrategyOf(DbContext context, ContextSession? session) =>
         session is null
             ? context.Database.CreateExecutionStrategy()
-            : new FailoverStrategy(context.GetService<ExecutionStrategyDependencies>(), session.Database);
+            : new DeferredStrategy(context.GetService<ExecutionStrategyDependencies>(), session.Database);
 
-    private static async Task<T> AttemptAsync<T>(
+    private static Task<T> AttemptAsync<T>(
         DbContext context,
         Operation? operation,
         RetryGuard guard,
@@ -87,23 +84,24 @@ internal static class ContextUnits
     )
     {
         Task<T> GuardedAsync(CancellationToken token) => guard.RunAsync(context, work, token);
-        if (operation is not null)
+        return operation is null
+            ? WithOtherProviderAsync()
+            : operation.AttemptAsync(
+                token => ContextUnit.RunAsync(ContextSession.Of(context), level, readOnly, GuardedAsync, token),
+                async: true,
+                cancel
+            );
+
+        async Task<T> WithOtherProviderAsync()
         {
-            return await operation
-                .AttemptAsync(
-                    token => ContextUnit.RunAsync(ContextSession.Of(context), level, readOnly, GuardedAsync, token),
-                    async: true,
-                    cancel
-                )
-                .ConfigureAwait(false);
-        }
-        guard.PrepareAttempt();
-        IDbContextTransaction transaction = await context.Database.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
-        await using (transaction.ConfigureAwait(false))
-        {
-            T result = await GuardedAsync(cancel).ConfigureAwait(false);
-            await transaction.CommitAsync(cancel).ConfigureAwait(false);
-            return result;
+            guard.PrepareAttempt();
+            IDbContextTransaction transaction = await context.Database.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
+            await using (transaction.ConfigureAwait(false))
+            {
+                T result = await GuardedAsync(cancel).ConfigureAwait(false);
+                await transaction.CommitAsync(cancel).ConfigureAwait(false);
+                return result;
+            }
         }
     }
 }

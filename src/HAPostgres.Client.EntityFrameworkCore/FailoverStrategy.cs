@@ -78,7 +78,15 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
     /// <summary>The limit is a time, not a number of attempts.</summary>
     protected override TimeSpan? GetNextDelay(Exception lastException) => (_retries ??= database.NewRetries()).Next(lastException);
 
-    protected override bool ShouldRetryOn(Exception? exception) =>
+    protected override bool ShouldRetryOn(Exception? exception) => IsTransient(exception);
+
+    /// <summary>The callers have checked that there is no transaction. A failed first attempt may have left one.</summary>
+    protected override void OnFirstExecution() => ExceptionsEncountered.Clear();
+
+    /// <summary>The mark lasts until the calling asynchronous method returns.</summary>
+    public static void MarkRunning() => Current = s_running;
+
+    public static bool IsTransient(Exception? exception) =>
         exception is not (null or RetryLimitExceededException) && Failures.MayPass(exception);
 
     /// <summary>

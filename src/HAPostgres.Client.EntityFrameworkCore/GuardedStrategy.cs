@@ -6,11 +6,13 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// Lets a retrying strategy repeat an operation only if that is safe. The strategy is <see cref="FailoverStrategy"/> or one that the
+/// Lets a retrying strategy repeat an operation only if that is safe. The strategy is <see cref="DeferredStrategy"/> or one that the
 /// application has configured. Inside a transaction, an operation runs once.
 /// </summary>
 internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext context) : IExecutionStrategy
 {
+    private bool? _isScoped;
+
     public static IExecutionStrategy Around(IExecutionStrategy strategy, ExecutionStrategyDependencies dependencies) =>
         // Aspire inspects the strategy without a context. RetriesOnFailure of an ExecutionStrategy is false while another one is running.
         dependencies.CurrentContext
@@ -93,7 +95,7 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
         if (session.HasTransaction || session.OpenMode == OpenMode.NoWait || session.Migration is not null)
             return null;
         // EF Core uses the scoped instance, and CreateExecutionStrategy returns another one.
-        return context.GetService<IExecutionStrategy>() == this
+        return (_isScoped ??= context.GetService<IExecutionStrategy>() == this)
             ? new(session, OperationKind.Single, new(reused: null))
             : new(session, OperationKind.Delegate, new(reused: context));
     }

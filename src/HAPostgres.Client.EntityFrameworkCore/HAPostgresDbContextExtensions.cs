@@ -1,6 +1,7 @@
 using System.Data;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
 
@@ -39,15 +40,25 @@ public static class HAPostgresDbContextExtensions
     {
         options.UseNpgsql(database.Pool.DataSource, npgsql =>
         {
-            npgsql.ExecutionStrategy(dependencies => new FailoverStrategy(dependencies, database));
-            configure?.Invoke(npgsql);
-            if (RelationalOptionsExtension.Extract(options.Options).ExecutionStrategyFactory is { } create)
+            // AddDbContext runs this for each context, and each call on the builder copies the options.
+            if (configure is not null)
+            {
+                npgsql.ExecutionStrategy(Own);
+                configure(npgsql);
+            }
+            if ((configure is null ? Own : RelationalOptionsExtension.Extract(options.Options).ExecutionStrategyFactory) is { } create)
                 npgsql.ExecutionStrategy(dependencies => GuardedStrategy.Around(create(dependencies), dependencies));
         });
         if (options.Options.FindExtension<HAPostgresOptionsExtension>() is null)
             options.AddInterceptors(OrderedInterceptors.Own);
         ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new HAPostgresOptionsExtension(database));
         return options;
+
+        // Aspire inspects the strategy without a context.
+        IExecutionStrategy Own(ExecutionStrategyDependencies dependencies) =>
+            dependencies.CurrentContext is null
+                ? new FailoverStrategy(dependencies, database)
+                : new DeferredStrategy(dependencies, database);
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ internal sealed class HAPostgresOptionsExtension(HAPostgresDataSource database) 
 {
     public HAPostgresDataSource Database => database;
 
-    public DbContextOptionsExtensionInfo Info => new ExtensionInfo(this);
+    public DbContextOptionsExtensionInfo Info => field ??= new ExtensionInfo(this);
 
     public void ApplyServices(IServiceCollection services)
     {

@@ -104,7 +104,8 @@ internal sealed class Operation
         _guard.PrepareAttempt();
         Scope scope = s_current.Value = new(Current is null ? null : s_current.Value) { Operation = this };
         DbConnection connection = _session.Connection.DbConnection;
-        using var attempt = Attempt.Begin();
+        // The attempt stops being current when this asynchronous method returns.
+        var attempt = Attempt.Begin();
         _hasBroken = false;
         connection.StateChange += OnStateChange;
         try

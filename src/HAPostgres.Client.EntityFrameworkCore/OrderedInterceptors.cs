@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,7 +9,7 @@ namespace HAPostgres.Client;
 /// Runs the interceptors of HAPostgres next to the database: last before an operation, and first after it. The application's interceptors
 /// then see what they see with <c>UseNpgsql</c>, regardless of when they were added.
 /// </summary>
-internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable<IInterceptorAggregator> aggregators) : IInterceptors
+internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable<IInterceptor> injected) : IInterceptors
 {
     private static readonly IInterceptor[] s_first = [new CommandResultInterceptor(), new SaveResultInterceptor()];
 
@@ -18,16 +19,26 @@ internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable
         new TransactionInterceptor(),
         new CommandInterceptor(),
         new SaveInterceptor(),
-        new EnsureCreatedInterceptor(),
     ];
 
     private IInterceptor[]? _ordered;
+    private IInterceptorAggregator[]? _aggregators;
 
     public static IInterceptor[] Own { get; } = [.. s_first, .. s_last];
 
+    /// <summary>EF Core calls this method for each event. Contexts without interceptors of the application share the results.</summary>
     public TInterceptor? Aggregate<TInterceptor>()
         where TInterceptor : class, IInterceptor =>
-        (TInterceptor?)aggregators.Last(static a => a.InterceptorType == typeof(TInterceptor)).AggregateInterceptors(_ordered ??= Order());
+        (_ordered ??= Order()) == Own ? (Shared<TInterceptor>.Result ??= new(Combine<TInterceptor>())).Value : Combine<TInterceptor>();
+
+    private TInterceptor? Combine<TInterceptor>()
+        where TInterceptor : class, IInterceptor =>
+        (TInterceptor?)
+            Array
+                .FindLast(_aggregators ??= [.. services.GetServices<IInterceptorAggregator>()], static a =>
+                    a.InterceptorType == typeof(TInterceptor)
+                )!
+                .AggregateInterceptors(_ordered!);
 
     private IInterceptor[] Order()
     {
@@ -35,6 +46,13 @@ internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable
             .GetRequiredService<IDbContextOptions>()
             .FindExtension<CoreOptionsExtension>()!
             .Interceptors!;
-        return [.. s_first, .. services.GetServices<IInterceptor>(), .. added.Where(static i => !Own.Contains(i)), .. s_last];
+        return !injected.Any() && added.SequenceEqual(Own)
+            ? Own
+            : [.. s_first, .. injected, .. added.Where(static i => !Own.Contains(i)), .. s_last];
+    }
+
+    private static class Shared<TInterceptor>
+    {
+        public static StrongBox<TInterceptor?>? Result { get; set; }
     }
 }

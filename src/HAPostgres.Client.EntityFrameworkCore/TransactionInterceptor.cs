@@ -65,14 +65,24 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
         var session = ContextSession.Of(eventData.Context!);
         if (result.HasResult || connection is not NpgsqlConnection npgsql || eventData.ConnectionId != session.Connection.ConnectionId)
             return result;
-        session.Transaction = new(eventData.TransactionId);
+        session.Transaction = new(eventData.TransactionId, session.BeginsReadOnly);
         Operation.Current?.NoteTransaction(connection);
         try
         {
+            if (session.BeginsReadOnly)
+            {
+                return InterceptionResult<DbTransaction>.SuppressWithResult(
+                    await npgsql
+                        .BeginTransactionAsync(eventData.IsolationLevel, NpgsqlTransactionOptions.ReadOnly, cancel)
+                        .ConfigureAwait(false)
+                );
+            }
             await session.Database.PrepareAsync(npgsql, async, cancel).ConfigureAwait(false);
         }
         catch (Exception e)
-            when (e is InvalidOperationException or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction })
+            when (!session.BeginsReadOnly
+                && e is InvalidOperationException or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
+            )
         {
             session.Transaction.MissingOutcomes = e;
         }
@@ -157,6 +167,8 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
         CancellationToken cancel
     )
     {
+        if (started.IsRead)
+            return false;
         if (started is { IsWritable: true, MissingOutcomes: null })
             return true;
         switch (await connection.ScalarAsync(Access, async, cancel).ConfigureAwait(false))

@@ -2,6 +2,7 @@ using System.Data;
 using System.Data.Common;
 using System.Net.Sockets;
 using System.Transactions;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace HAPostgres.Client;
@@ -12,6 +13,9 @@ public sealed class HostsDataSource : DbDataSource
     /// <summary>An open can be slow for another reason than a silent host, so its last attempt is not interrupted.</summary>
     private const int MostInterruptions = 5;
 
+    /// <summary>Whether the running open calls <see cref="SendBeginAsync"/> itself, which need not block.</summary>
+    private static readonly AsyncLocal<bool> s_sendsBegin = new();
+
     private readonly Endpoint _endpoint;
     private readonly Log _log;
     private readonly Lazy<Sources> _sources;
@@ -21,8 +25,16 @@ public sealed class HostsDataSource : DbDataSource
     private volatile bool _isDisposed;
     private volatile bool _hasOpened;
 
-    /// <summary>The socket of the connection that was opened last, or null if a connection has failed since then.</summary>
+    /// <summary>The socket of the connection that was opened last.</summary>
     private volatile Socket? _latest;
+
+    /// <summary>The connection that was opened last, until it is closed.</summary>
+    private volatile NpgsqlConnection? _latestOpen;
+
+    /// <summary>Whether a connection or an open has failed since the last successful open.</summary>
+    private volatile bool _hasFailed;
+
+    private int _checks;
 
     internal HostsDataSource(Endpoint endpoint, Log log)
     {
@@ -74,17 +86,25 @@ public sealed class HostsDataSource : DbDataSource
     protected override DbConnection CreateDbConnection()
     {
         NoteUnobservedUse();
-        if (_latest is { } socket && Sockets.IsQuiet(socket))
+        if (!_hasFailed && _latest is { } socket && Sockets.IsAlive(socket, isInUse: _latestOpen is not null))
             return NewConnection();
-        Sources.ForgetHostStates();
         try
         {
-            using IDisposable unenlisted = Execution.WithoutAmbientTransaction();
-            OpenConnection().Dispose();
+            // If the pool is only empty, one caller checks. Otherwise, a burst of requests would block all threads of the thread pool.
+            if (Interlocked.Increment(ref _checks) == 1 || _hasFailed || _latest is { Connected: true })
+            {
+                Sources.ForgetHostStates();
+                using IDisposable unenlisted = Execution.WithoutAmbientTransaction();
+                OpenConnection().Dispose();
+            }
         }
         catch (NpgsqlException)
         {
             // The caller's Open() reports the error, as it does with Npgsql's data source.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _checks);
         }
         return NewConnection();
     }
@@ -125,6 +145,8 @@ public sealed class HostsDataSource : DbDataSource
     )
     {
         int interruptions = 0;
+        if (!Sources.RestoresBegin && Transaction.Current is not null)
+            s_sendsBegin.Value = true;
         while (true)
         {
             NpgsqlConnection connection = given ?? Connect(Sources.WithoutSilentHosts);
@@ -153,7 +175,7 @@ public sealed class HostsDataSource : DbDataSource
                 if (Owns(connection) && _endpoint.MissingSecret(e) is { } missing)
                     throw missing;
                 if (!Failures.IsPoolExhausted(e))
-                    _latest = null;
+                    _hasFailed = true;
                 else if (!_endpoint.WaitsForFreeConnection)
                     Failures.MarkFinal(e);
                 if (!Failures.MayPass(e))
@@ -162,19 +184,19 @@ public sealed class HostsDataSource : DbDataSource
                 continue;
             }
             // A failure of this statement is not retried, because an enlisted connection cannot be replaced.
-            if (IsEnlisted(connection))
+            if (CanLoseBegin(connection))
                 await SendBeginAsync(connection, async, cancel).ConfigureAwait(false);
             return connection;
         }
     }
 
-    private static bool IsEnlisted(NpgsqlConnection connection) =>
-        Transaction.Current is not null && new NpgsqlConnectionStringBuilder(connection.ConnectionString).Enlist;
+    /// <summary><see cref="Enlistments"/> does not observe another data source, or one with the application's logger factory.</summary>
+    private bool CanLoseBegin(NpgsqlConnection connection) =>
+        !(_sources.Value.RestoresBegin && Owns(connection))
+        && Transaction.Current is not null
+        && new NpgsqlConnectionStringBuilder(connection.ConnectionString).Enlist;
 
-    /// <summary>
-    /// Npgsql sends the BEGIN of an ambient transaction with the first statement. It discards the BEGIN if the connection is closed before
-    /// that, and the transaction's later statements then commit immediately.
-    /// </summary>
+    /// <summary>Makes Npgsql send the BEGIN of the ambient transaction.</summary>
     private static async Task SendBeginAsync(NpgsqlConnection connection, bool async, CancellationToken cancel)
     {
         try
@@ -249,9 +271,9 @@ public sealed class HostsDataSource : DbDataSource
 
     private Retries NewRetries() => new(_endpoint.MaxWait, _log);
 
-    private NpgsqlDataSourceBuilder NewBuilder()
+    private NpgsqlDataSourceBuilder NewBuilder(ILoggerFactory logs)
     {
-        NpgsqlDataSourceBuilder builder = _endpoint.Defaults();
+        NpgsqlDataSourceBuilder builder = _endpoint.Defaults().UseLoggerFactory(logs);
         _types.Attach(builder);
         _endpoint.Configure?.Invoke(builder);
         Sockets.KeepAlive(builder.ConnectionStringBuilder, _endpoint.SilenceTimeout);
@@ -271,13 +293,34 @@ public sealed class HostsDataSource : DbDataSource
         var connection = (NpgsqlConnection)sender;
         if (change.CurrentState == ConnectionState.Open)
         {
-            _hasOpened = true;
+            (_hasOpened, _hasFailed) = (true, false);
+            _latestOpen = connection;
             if ((_latest = _sockets.Of(connection)) is { } socket)
                 _sockets.Watch(socket, connection.Host!, connection.Port);
+            if (CanLoseBegin(connection) && !s_sendsBegin.Value)
+                SendBeginOrAbort(connection);
+            return;
         }
-        else if (connection.FullState == ConnectionState.Broken)
+        if (_latestOpen == connection)
+            _latestOpen = null;
+        if (connection.FullState != ConnectionState.Broken)
+            return;
+        _hasFailed = true;
+        // A session ends with its replica, but Npgsql would skip the host. An application's own retry would then find no host.
+        if (IsForReads)
+            _sources.Value.ForgetHostStates();
+    }
+
+    /// <summary>If a handler of the open throws, Npgsql returns the session to the pool although it is enlisted.</summary>
+    private static void SendBeginOrAbort(NpgsqlConnection connection)
+    {
+        try
         {
-            _latest = null;
+            SendBeginAsync(connection, async: false, CancellationToken.None).GetAwaiter().GetResult();
+        }
+        catch (NpgsqlException e)
+        {
+            Transaction.Current!.Rollback(e);
         }
     }
 

@@ -54,6 +54,10 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
         }
     }
 
+    /// <summary>Whether the server has not ended the session. A socket that is in use also receives results.</summary>
+    public static bool IsAlive(Socket socket, bool isInUse) =>
+        IsQuiet(socket) || (OperatingSystem.IsLinux() && socket.ProtocolType == ProtocolType.Tcp ? StateOf(socket) is not null : isInUse);
+
     /// <returns>The socket of an open connection, or null if it is not accessible.</returns>
     public Socket? Of(NpgsqlConnection connection)
     {

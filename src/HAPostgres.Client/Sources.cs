@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace HAPostgres.Client;
@@ -9,7 +10,7 @@ namespace HAPostgres.Client;
 /// </summary>
 internal sealed class Sources : IDisposable
 {
-    private readonly Func<NpgsqlDataSourceBuilder> _configure;
+    private readonly Func<ILoggerFactory, NpgsqlDataSourceBuilder> _configure;
     private readonly ConcurrentDictionary<string, Lazy<NpgsqlDataSource>> _others = new();
     private readonly CancellationTokenSource _disposed = new();
     private readonly Host[] _hosts;
@@ -19,11 +20,13 @@ internal sealed class Sources : IDisposable
 
     /// <param name="configure">Returns a new builder with the settings of the manifest and of the application.</param>
     /// <param name="sockets">Decides whether an address is lost.</param>
-    public Sources(Func<NpgsqlDataSourceBuilder> configure, Sockets sockets)
+    public Sources(Func<ILoggerFactory, NpgsqlDataSourceBuilder> configure, Sockets sockets)
     {
         (_configure, _sockets) = (configure, sockets);
-        NpgsqlDataSourceBuilder builder = configure();
-        All = builder.ConnectionStringBuilder.Host?.Contains(',') == true ? builder.BuildMultiHost() : builder.Build();
+        Enlistments enlistments = new();
+        NpgsqlDataSourceBuilder builder = configure(enlistments);
+        All = enlistments.Source = builder.ConnectionStringBuilder.Host?.Contains(',') == true ? builder.BuildMultiHost() : builder.Build();
+        RestoresBegin = enlistments.IsAttached;
         _balances = builder.ConnectionStringBuilder.LoadBalanceHosts;
         int port = builder.ConnectionStringBuilder.Port;
         _hosts =
@@ -35,6 +38,9 @@ internal sealed class Sources : IDisposable
     }
 
     public NpgsqlDataSource All { get; }
+
+    /// <summary>Whether <see cref="Enlistments"/> observes the connections.</summary>
+    public bool RestoresBegin { get; }
 
     public bool HasSeveralHosts => _hosts.Length > 1;
 
@@ -119,7 +125,13 @@ internal sealed class Sources : IDisposable
     private NpgsqlDataSource Other(string key, Func<NpgsqlDataSourceBuilder, NpgsqlDataSource> build)
     {
         ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, this);
-        return _others.GetOrAdd(key, _ => new(() => build(_configure()))).Value;
+        return _others.GetOrAdd(key, _ => new(Build)).Value;
+
+        NpgsqlDataSource Build()
+        {
+            Enlistments enlistments = new();
+            return enlistments.Source = build(_configure(enlistments));
+        }
     }
 
     public void Dispose()

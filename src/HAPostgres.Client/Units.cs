@@ -28,9 +28,9 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
             {
                 if (!readOnly)
                     await outcomes.PrepareAsync(connection, async: true, cancel).ConfigureAwait(false);
-                await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
-                if (readOnly)
-                    await connection.ScalarAsync("SET TRANSACTION READ ONLY", async: true, cancel).ConfigureAwait(false);
+                await using NpgsqlTransaction transaction = await connection
+                    .BeginTransactionAsync(level, readOnly ? NpgsqlTransactionOptions.ReadOnly : NpgsqlTransactionOptions.None, cancel)
+                    .ConfigureAwait(false);
                 T result = await GuardAsync(connection, transaction, work, cancel).ConfigureAwait(false);
                 cancel.ThrowIfCancellationRequested();
                 await (

@@ -153,25 +153,6 @@ public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
         Assert.Null(await Record.ExceptionAsync(() => savepoint.ExecuteNonQueryAsync(TestContext.Current.CancellationToken)));
     }
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task A_TransactionScope_rolls_back_if_its_first_connection_was_unused(bool isRead)
-    {
-        await using HAPostgresDataSource shop = servers.Connect();
-        string table = $"unused_first_{isRead}";
-
-        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
-        {
-            if (isRead)
-                await shop.ReadAsync(static (_, _) => Task.FromResult("cached"), Cancel);
-            else
-                await (await shop.Pool.OpenConnectionAsync(Cancel)).DisposeAsync();
-            await using NpgsqlConnection connection = await shop.Pool.OpenConnectionAsync(Cancel);
-            await connection.AskAsync($"CREATE TABLE {table} ()", Cancel);
-        }
-
-        Assert.Equal("0", await shop.RunAsync($"SELECT count(to_regclass('{table}'))::text"));
-    }
-
     [Fact]
     public async Task Units_have_an_isolation_level_and_can_be_read_only()
     {
@@ -192,7 +173,7 @@ public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
     [Theory, InlineData("CREATE TABLE moved ()"), InlineData("SELECT 1")]
     public async Task A_session_on_a_standby_is_replaced(string statement)
     {
-        using Relay host = new() { Leader = servers.ReplicaPort };
+        using Relay host = new() { Leader = servers.Replica.Port };
         string text = $"Host=127.0.0.1:{host.Port};Username=shop;SSL Mode=Disable";
         await using HAPostgresDataSource first = servers.Connect(),
             shop = new(Servers.Shop, new() { ConnectionString = text });

@@ -19,7 +19,8 @@ internal sealed class Server(string folder, int port) : IDisposable
 
     private int Postmaster => int.Parse(File.ReadLines(Path.Combine(Data, "postmaster.pid")).First());
 
-    public void Make()
+    /// <param name="settings">Further lines for postgresql.conf.</param>
+    public void Make(string settings = "")
     {
         Run("initdb", "--pgdata", Data, "--auth=trust", "--username=postgres", "--no-sync");
         File.AppendAllText(
@@ -33,6 +34,7 @@ internal sealed class Server(string folder, int port) : IDisposable
             lc_messages = 'C'
             max_connections = 200
             wal_receiver_status_interval = 1s
+            {settings}
 
             """
         );
@@ -92,30 +94,6 @@ internal sealed class Server(string folder, int port) : IDisposable
         while (Directory.Exists($"/proc/{postmaster}"))
             Thread.Sleep(10);
     }
-
-    /// <summary>The CPU time of the postmaster and its children, including those that have exited.</summary>
-    public TimeSpan ProcessorTime()
-    {
-        string list = $"/proc/{Postmaster}/task/{Postmaster}/children";
-        while (true)
-        {
-            string children = File.ReadAllText(list);
-            try
-            {
-                long ticks = $"{children} {Postmaster}".Split(' ', StringSplitOptions.RemoveEmptyEntries).Sum(ClockTicks);
-                if (children == File.ReadAllText(list))
-                    return TimeSpan.FromMilliseconds(ticks * 10);
-            }
-            catch (IOException) when (children != File.ReadAllText(list))
-            {
-                // A child has exited, and its time has moved to the postmaster.
-            }
-        }
-    }
-
-    /// <summary>The sum of utime, stime, cutime and cstime. See proc_pid_stat(5).</summary>
-    private static long ClockTicks(string process) =>
-        File.ReadAllText($"/proc/{process}/stat").Split(") ")[^1].Split(' ')[11..15].Sum(long.Parse);
 
     public string Sql(string statement, string database = "postgres") =>
         Run("psql", "-XAtq", $"--dbname={database}", $"--host={folder}", $"--port={port}", "--username=postgres", "--command", statement);

@@ -12,11 +12,15 @@ public sealed class Servers : IDisposable
     private Server _replica;
 
     public Servers()
+        : this(settings: "") { }
+
+    /// <param name="settings">Further lines for postgresql.conf.</param>
+    internal Servers(string settings)
     {
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(_folder, (UnixFileMode)0b111_111_111);
         (LeadingServer, _replica) = (new(_folder, TestPorts.Reserve()), new(_folder, TestPorts.Reserve()));
-        LeadingServer.Make();
+        LeadingServer.Make(settings);
         LeadingServer.Sql("CREATE ROLE shop LOGIN");
         LeadingServer.Sql("CREATE DATABASE shop OWNER shop");
         _replica.Follow(LeadingServer);
@@ -25,7 +29,7 @@ public sealed class Servers : IDisposable
 
     internal Server LeadingServer { get; private set; }
 
-    internal int ReplicaPort => _replica.Port;
+    internal Server Replica => _replica;
 
     internal Relay[] Hosts { get; } = [new(), new()];
 
@@ -50,13 +54,13 @@ public sealed class Servers : IDisposable
     internal HAPostgresDataSource Connect() => new(Shop, Options());
 
     /// <summary>With the settings that the client derives for a pool mode, but directly to the leader and without TLS.</summary>
-    internal HAPostgresDataSource ConnectByManifest(PoolMode mode, string hosts = "127.0.0.1") =>
+    internal HAPostgresDataSource ConnectByManifest(PoolMode mode) =>
         new(
             Shop with
             {
                 Cluster = Shop.Cluster with { PgBouncer = Shop.Cluster.PgBouncer with { PoolMode = mode, Port = LeadingServer.Port } },
             },
-            new() { Hosts = hosts, RootCertificate = "unused" },
+            new() { Hosts = "127.0.0.1", RootCertificate = "unused" },
             configure: static npgsql => npgsql.ConnectionStringBuilder.SslMode = SslMode.Disable
         );
 
@@ -112,8 +116,6 @@ public sealed class Servers : IDisposable
         foreach (Relay host in Hosts)
             host.Leader = port;
     }
-
-    internal TimeSpan ProcessorTime() => LeadingServer.ProcessorTime() + _replica.ProcessorTime();
 
     /// <summary>Cuts the replica off from its leader, whose commits go on waiting for it.</summary>
     internal void StopReplication()

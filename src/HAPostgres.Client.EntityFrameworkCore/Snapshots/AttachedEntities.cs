@@ -11,10 +11,12 @@ namespace HAPostgres.Client;
 /// <param name="refuse">Returns the exception that ends the retry for the given reason.</param>
 internal sealed class AttachedEntities(Func<string, Exception> refuse)
 {
-    /// <summary>An entity that the application has released cannot return, so it is not kept.</summary>
-    private readonly ConditionalWeakTable<object, Attachment> _entities = [];
+    private ConditionalWeakTable<object, Attachment>? _entities;
     private long _count;
     private int _attempt;
+
+    /// <summary>An entity that the application has released cannot return, so it is not kept.</summary>
+    private ConditionalWeakTable<object, Attachment> Entities => LazyInitializer.EnsureInitialized(ref _entities, static () => []);
 
     /// <summary>Records the entities that the context starts to track, until the result is disposed.</summary>
     public IDisposable Watch(DbContext context) => new Watcher(this, context.ChangeTracker);
@@ -32,8 +34,10 @@ internal sealed class AttachedEntities(Func<string, Exception> refuse)
     /// <summary>Restores the mapped state, which includes generated keys. No context may track the entities.</summary>
     public void Restore()
     {
+        if (_entities is null)
+            return;
         foreach (
-            Attachment entity in _entities
+            Attachment entity in Entities
                 .Select(static e => e.Value)
                 .Where(e => e.Attempt == _attempt)
                 .OrderByDescending(static e => e.Number)
@@ -45,14 +49,14 @@ internal sealed class AttachedEntities(Func<string, Exception> refuse)
     private void Record(EntityEntry entry, bool isComparable)
     {
         // A delegate may use several contexts concurrently.
-        lock (_entities)
+        lock (Entities)
         {
-            if (_entities.TryGetValue(entry.Entity, out Attachment? first) && first.Attempt == _attempt)
+            if (Entities.TryGetValue(entry.Entity, out Attachment? first) && first.Attempt == _attempt)
                 return;
             var state = ValueSnapshot.Of(entry.Entity, EntityLayout.Of(entry));
             if (first is not null && !(isComparable && state.Contents().SequenceEqual(first.State.Contents())))
                 throw refuse($"an entity of type {entry.Metadata.ClrType.Name} outlived the failed attempt, which may have changed it");
-            _entities.AddOrUpdate(entry.Entity, new(state, _attempt, _count++));
+            Entities.AddOrUpdate(entry.Entity, new(state, _attempt, _count++));
         }
     }
 

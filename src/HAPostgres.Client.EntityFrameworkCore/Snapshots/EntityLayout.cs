@@ -46,6 +46,11 @@ internal sealed class EntityLayout
 
     private static readonly ConditionalWeakTable<IEntityType, ConcurrentDictionary<Type, EntityLayout>> s_layouts = [];
 
+    private static readonly Func<object, object> s_copy = typeof(object)
+        .GetMethod(nameof(MemberwiseClone), Declared)!
+        .CreateDelegate<Func<object, object>>();
+
+    private readonly bool _isShallow;
     private readonly ConcurrentDictionary<Type, Field[]> _values = new();
     private readonly IEntityType _type;
     private readonly Type _actual;
@@ -58,6 +63,10 @@ internal sealed class EntityLayout
         // The fields that a proxy adds belong to EF Core.
         Type declared = actual.Assembly.IsDynamic ? type.ClrType : actual;
         Fields = type.IsPropertyBag ? [] : Map(type, declared, [.. Navigations, .. type.GetServiceProperties()]);
+        // The copy of an object with a finalizer would be finalized too.
+        _isShallow =
+            Fields.All(static f => f.Kind is FieldKind.Plain or FieldKind.Key or FieldKind.Link)
+            && actual.GetMethod("Finalize", BindingFlags.Instance | BindingFlags.NonPublic, [])!.DeclaringType == typeof(object);
     }
 
     public Field[] Fields { get; }
@@ -76,6 +85,9 @@ internal sealed class EntityLayout
             .GetOrAdd(entry.Entity.GetType(), static (actual, type) => new(type, actual), entry.Metadata);
 
     public bool Describes(EntityEntry entry) => entry.Metadata == _type && entry.Entity.GetType() == _actual;
+
+    /// <returns>Null if the entity's mapped state can change without an assignment to one of its fields.</returns>
+    public object? TryCopy(object entity) => _isShallow ? s_copy(entity) : null;
 
     public static bool IsPlain(Type type) =>
         type.IsPrimitive || type == typeof(string) || (type.IsValueType && type.GetFields(Declared).All(static f => IsPlain(f.FieldType)));

@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Update;
 
 namespace HAPostgres.Client;
 
@@ -9,7 +10,7 @@ namespace HAPostgres.Client;
 internal sealed class EntrySnapshot
 {
     private readonly EntityLayout _layout;
-    private readonly ValueSnapshot _entity;
+    private readonly IUpdateEntry _tracked;
     private readonly object?[] _fieldless;
     private readonly (bool IsLoaded, ValueSnapshot? Shadow)[] _navigations;
     private readonly MemberEntry[] _modifiedCollections = [];
@@ -17,22 +18,27 @@ internal sealed class EntrySnapshot
     /// <summary>For an entity without pending changes, these follow from its values, and are created only for a retry.</summary>
     private PropertySnapshot[]? _properties;
 
+    /// <summary>A <see cref="ValueSnapshot"/>, or a shallow copy of the entity from which a retry creates one.</summary>
+    private object _values;
+
     /// <param name="isDetected">Whether the tracker has detected all changes.</param>
-    public EntrySnapshot(EntityEntry entry, EntityLayout layout, bool isDetected)
+    public EntrySnapshot(IUpdateEntry tracked, EntityEntry entry, EntityLayout layout, bool isDetected)
     {
-        (Entry, State, _layout) = (entry, entry.State, layout);
-        _entity = ValueSnapshot.Of(entry.Entity, layout);
-        _fieldless = layout.Fieldless is []
-            ? []
-            : Array.ConvertAll(layout.Fieldless, p => p.GetValueComparer().Snapshot(Entry.Property(p).CurrentValue));
-        _navigations = layout.Navigations is [] ? [] : Array.ConvertAll(layout.Navigations, Record);
+        (_tracked, State, _layout) = (tracked, tracked.EntityState, layout);
+        _values = layout.TryCopy(entry.Entity) ?? ValueSnapshot.Of(entry.Entity, layout);
+        _fieldless = layout.Fieldless is [] ? [] : new object?[layout.Fieldless.Length];
+        for (int i = 0; i < _fieldless.Length; i++)
+            _fieldless[i] = layout.Fieldless[i].GetValueComparer().Snapshot(entry.Property(layout.Fieldless[i]).CurrentValue);
+        _navigations = layout.Navigations is [] ? [] : new (bool, ValueSnapshot?)[layout.Navigations.Length];
+        for (int i = 0; i < _navigations.Length; i++)
+            _navigations[i] = Record(entry.Navigation(layout.Navigations[i]));
         if (State == EntityState.Unchanged && isDetected)
             return;
         _properties = [.. Properties().Select(p => PropertySnapshot.Pending(p, hasOriginal: State != EntityState.Added))];
         _modifiedCollections = [.. ComplexCollections().Where(static c => c.IsModified)];
     }
 
-    public EntityEntry Entry { get; }
+    public EntityEntry Entry => _tracked.ToEntityEntry();
 
     public EntityState State { get; }
 
@@ -40,14 +46,16 @@ internal sealed class EntrySnapshot
 
     public bool HasComplexValues => Entry.ComplexProperties.Any() || Entry.ComplexCollections.Any();
 
+    private ValueSnapshot Values => _values as ValueSnapshot ?? (ValueSnapshot)(_values = ValueSnapshot.Of(Entry.Entity, _layout, _values));
+
     /// <summary>Restores the values other than keys and navigations.</summary>
-    public void RestoreValues() => _entity.Restore(upTo: FieldKind.Mutable);
+    public void RestoreValues() => Values.Restore(upTo: FieldKind.Mutable);
 
     /// <summary>Restores the current values and the navigations.</summary>
     public void RestoreEntity()
     {
         // The keys of a tracked entity must change through its entry.
-        _entity.Restore(upTo: Entry.State == EntityState.Detached ? FieldKind.Key : FieldKind.Links);
+        Values.Restore(upTo: Entry.State == EntityState.Detached ? FieldKind.Key : FieldKind.Links);
         foreach ((INavigationBase navigation, (_, ValueSnapshot? shadow)) in _layout.Navigations.Zip(_navigations))
         {
             shadow?.Restore(upTo: FieldKind.Links);
@@ -94,14 +102,11 @@ internal sealed class EntrySnapshot
         Entry.State == State
         && (State != EntityState.Modified || _modifiedCollections.All(static c => c.IsModified))
         && _properties!.All(p => p.Matches(State))
-        && _entity.Matches(upTo: State == EntityState.Deleted ? FieldKind.Mutable : FieldKind.Links);
+        && Values.Matches(upTo: State == EntityState.Deleted ? FieldKind.Mutable : FieldKind.Links);
 
     /// <summary>A unidirectional many-to-many relationship has an inverse collection that exists only in the entry.</summary>
-    private (bool, ValueSnapshot?) Record(INavigationBase navigation)
-    {
-        NavigationEntry entry = Entry.Navigation(navigation);
-        return (entry.IsLoaded, navigation.IsShadowProperty() ? ValueSnapshot.OfLinks(entry.CurrentValue) : null);
-    }
+    private static (bool, ValueSnapshot?) Record(NavigationEntry entry) =>
+        (entry.IsLoaded, entry.Metadata.IsShadowProperty() ? ValueSnapshot.OfLinks(entry.CurrentValue) : null);
 
     /// <summary>A temporary value of the failed attempt is visible only while the field has its default value.</summary>
     private object? RestoredValue(PropertyEntry property) =>

@@ -1,5 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Update;
 
 namespace HAPostgres.Client;
 
@@ -15,18 +17,21 @@ internal sealed class TrackerSnapshot
     {
         _tracker = context.ChangeTracker;
         bool detects = _tracker.AutoDetectChangesEnabled;
-        EntityEntry[] tracked = [.. _tracker.Entries()];
+        IUpdateAdapter all = context.GetService<IUpdateAdapterFactory>().Create();
+        if (detects && ChangeProbe.MayFindChanges(all.Entries))
+            _tracker.DetectChanges();
         _tracker.AutoDetectChangesEnabled = false;
         try
         {
-            List<EntrySnapshot> entries = new(tracked.Length);
+            List<EntrySnapshot> entries = [];
             EntityLayout? layout = null;
-            foreach (EntityEntry entry in tracked)
+            foreach (IUpdateEntry tracked in all.Entries)
             {
+                EntityEntry entry = tracked.ToEntityEntry();
                 layout = layout?.Describes(entry) == true ? layout : EntityLayout.Of(entry);
                 if ((Unmapped = layout.Unmapped) is not null)
                     return;
-                entries.Add(new(entry, layout, detects));
+                entries.Add(new(tracked, entry, layout, detects));
             }
             _entries = entries;
         }

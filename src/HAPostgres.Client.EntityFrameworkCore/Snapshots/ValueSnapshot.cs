@@ -10,7 +10,11 @@ internal abstract class ValueSnapshot
 
     private delegate ValueSnapshot? Recorder(object value, Walk? walk);
 
-    public static ValueSnapshot Of(object entity, EntityLayout layout) => new Members(entity, layout.Fields, new(entity, layout));
+    /// <param name="entity">The object to restore.</param>
+    /// <param name="layout">Its fields.</param>
+    /// <param name="copy">An earlier copy of the entity whose values are recorded, or null for the current values.</param>
+    public static ValueSnapshot Of(object entity, EntityLayout layout, object? copy = null) =>
+        new Members(entity, copy ?? entity, layout.Fields, new(entity, layout));
 
     /// <summary>Records which entities a collection contains.</summary>
     public static ValueSnapshot? OfLinks(object? collection) =>
@@ -29,7 +33,7 @@ internal abstract class ValueSnapshot
                 ? null
             : !type.IsValueType && ItemType(type) is { } item
                 ? typeof(Items<>).MakeGenericType(item).GetMethod(nameof(Items<>.Record))!.CreateDelegate<Recorder>()
-            : static (value, walk) => walk is null ? null : new Members(value, walk.Layout.FieldsOfValue(value.GetType()), walk));
+            : static (value, walk) => walk is null ? null : new Members(value, value, walk.Layout.FieldsOfValue(value.GetType()), walk));
 
     private static Type? ItemType(Type type) =>
         Array
@@ -59,12 +63,12 @@ internal abstract class ValueSnapshot
         private readonly Field[] _fields;
         private readonly (object? Value, ValueSnapshot? Inner, object? Copy)[] _values;
 
-        public Members(object target, Field[] fields, Walk walk)
+        public Members(object target, object source, Field[] fields, Walk walk)
         {
             (_target, _fields, _values) = (target, fields, new (object?, ValueSnapshot?, object?)[fields.Length]);
             for (int i = 0; i < fields.Length; i++)
             {
-                if (fields[i].Info.GetValue(target) is not { } value)
+                if (fields[i].Info.GetValue(source) is not { } value)
                     continue;
                 _values[i] = fields[i].Kind switch
                 {

@@ -172,7 +172,7 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
         $"Host=127.0.0.1;Port={_servers.Hosts[0].Port};Username=shop;Database=shop;SSL Mode=Disable{Servers.LongTimeouts};{settings}"
             .Replace("{socket}", _servers.LeadingServer.Folder, StringComparison.Ordinal)
             .Replace("{port}", $"{_servers.LeadingServer.Port}", StringComparison.Ordinal)
-            .Replace("{replica}", $"{_servers.ReplicaPort}", StringComparison.Ordinal);
+            .Replace("{replica}", $"{_servers.Replica.Port}", StringComparison.Ordinal);
 
     private HostApplicationBuilder Builder(string settings)
     {

@@ -11,7 +11,7 @@ namespace HAPostgres.Client.Differential;
 [Trait("Category", "LocalServer"), Collection(nameof(StoreTests))]
 public sealed class SideEffectTests(Servers servers) : StoreTests(servers)
 {
-    private readonly int _standby = servers.ReplicaPort;
+    private readonly int _standby = servers.Replica.Port;
 
     [Theory]
     [InlineData(false, "pg_notify('news', '')", false), InlineData(true, "pg_notify('news', '')", false)]

@@ -83,6 +83,54 @@ public sealed class ChangeTrackerTests(Servers servers) : StoreTests(servers)
         Assert.Equal(["kept", "added"], first.Lines.Select(static l => l.Name));
     }
 
+    /// <summary>Each change is the only one, and the tracker has not detected it. The types have no complex property.</summary>
+    [Theory]
+    [InlineData("value", "-2/b!/-1")]
+    [InlineData("foreign key", "-2/b")]
+    [InlineData("reference", "-2/b")]
+    [InlineData("removed item", "-2/b")]
+    [InlineData("added item", "-2/b/-1 -3/c/-2")]
+    [InlineData("replaced item", "-2/b -3/c/-1")]
+    public async Task An_undetected_change_from_before_the_call_survives_a_retry(string change, string expected)
+    {
+        await using Outline outline = new(Options(Database).Options);
+        await outline.Database.ExecuteSqlRawAsync(outline.Database.GenerateCreateScript(), Cancel);
+        Topic child = new() { Id = -2, Name = "b" },
+            added = new() { Id = -3, Name = "c" };
+        Topic root = outline.Add(new Topic { Id = -1, Children = { child } }).Entity;
+        await outline.SaveChangesAsync(Cancel);
+        int detections = 0;
+        outline.ChangeTracker.DetectingAllChanges += (_, _) => detections++;
+        await outline.RunAsync(static _ => Task.CompletedTask, Cancel);
+        Assert.Equal(0, detections);
+        Action apply = change switch
+        {
+            "value" => () => child.Name += "!",
+            "foreign key" => () => child.ParentId = null,
+            "reference" => () => child.Parent = null,
+            "removed item" => root.Children.Clear,
+            "added item" => () => child.Children.Add(added),
+            _ => () => root.Children[0] = added,
+        };
+        apply();
+        int runs = 0;
+
+        await outline.RunAsync(
+            async cancel =>
+            {
+                await outline.SaveChangesAsync(cancel);
+                if (runs++ == 0)
+                    Cut();
+            },
+            Cancel
+        );
+
+        string rows = Sql(
+            """SELECT string_agg(concat_ws('/', "Id", "Name", "ParentId"), ' ' ORDER BY "Name") FROM topics WHERE "Id" < -1"""
+        );
+        Assert.Equal((2, expected), (runs, rows));
+    }
+
     [Fact]
     public async Task A_graph_that_was_created_before_and_added_inside_gets_new_keys()
     {
@@ -280,5 +328,20 @@ public sealed class ChangeTrackerTests(Servers servers) : StoreTests(servers)
 
         Assert.Contains("another DbContext", error.Message, StringComparison.Ordinal);
         Assert.Equal("", Names());
+    }
+
+    private sealed class Outline(DbContextOptions options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.Entity<Topic>().ToTable("topics").Property(static t => t.Id).ValueGeneratedNever();
+    }
+
+    private sealed class Topic
+    {
+        public int Id { get; set; }
+        public string Name { get; set; } = "";
+        public int? ParentId { get; set; }
+        public Topic? Parent { get; set; }
+        public List<Topic> Children { get; } = [];
     }
 }

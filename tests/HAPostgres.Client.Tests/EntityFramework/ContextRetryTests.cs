@@ -12,7 +12,7 @@ public sealed class ContextRetryTests(Servers servers) : StoreTests(servers)
 {
     private const string Insert = """INSERT INTO labels ("Name") VALUES ('raw')""";
 
-    private readonly int _replicaPort = servers.ReplicaPort;
+    private readonly int _replicaPort = servers.Replica.Port;
 
     [Fact]
     public void A_query_is_repeated_after_a_lost_response()

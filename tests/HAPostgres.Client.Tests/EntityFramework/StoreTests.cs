@@ -104,7 +104,7 @@ public abstract class StoreTests : IDisposable
         await running;
     }
 
-    public void Dispose()
+    public virtual void Dispose()
     {
         Database.Dispose();
         foreach (Relay host in Hosts)
