@@ -23,8 +23,7 @@
 #   build/load.sh switchover the pause of a switchover while reports block the replay of every replica
 #   build/load.sh browsers   the status page in ten browsers for 30 minutes, and while a host is lost
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
-#   build/load.sh units      what RunAsync of HAPostgres.Client costs beside a plain transaction, on two servers without a lab
-#   build/load.sh contexts   what queries and SaveChanges cost beside plain EF Core, on two servers without a lab
+#   build/load.sh client [TEXT...]  HAPostgres.Client against plain Npgsql, on two servers without a lab; TEXT selects rows
 #
 # These benchmarks can share one run: build/load.sh images reads rotation upgrade
 # Writes Markdown. None of it passes or fails. Ends everything that it started.
@@ -36,12 +35,12 @@ commands=
 case ${commands:-$#,${1-}} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,statements | yes) ;;
   1,tenants | 1,tenant-restore | 1,import | 1,large-upgrades | 1,migrations | 1,switchover | 1,browsers) ;;
-  1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
+  *,client | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$@" ;;
   2,pool-reads) ;;
   *)
     echo "load.sh: specify pool-reads COMMIT, hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation," \
       "upgrade, images, statements, tenants, tenant-restore, import, large-upgrades, migrations, switchover, browsers," \
-      "lost-host, units or contexts" >&2
+      "lost-host or client" >&2
     exit 1
     ;;
 esac

@@ -9,8 +9,7 @@ if (args is ["commands", var program, .. var benchmarks])
 }
 Task? withOwnServers = args switch
 {
-    ["units"] => Units.RunAsync(),
-    ["contexts"] => Contexts.RunAsync(),
+    ["client", .. var filter] => ClientCosts.RunAsync(filter),
     ["lost-host"] => LostHost.RunAsync(),
     ["tenants"] => Tenants.RunAsync(),
     ["tenant-restore"] => TenantRestore.RunAsync(),
