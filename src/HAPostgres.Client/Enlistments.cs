@@ -53,7 +53,7 @@ internal sealed class Enlistments : ILoggerFactory
         }
     }
 
-    /// <summary>Sends the discarded BEGIN on the session that Npgsql is about to give to the ambient transaction's next connection.</summary>
+    /// <summary>Sends the discarded BEGIN on the session that the ambient transaction's next connection will get.</summary>
     private void RestoreBegin()
     {
         if (s_isRestoring || Transaction.Current is not { } transaction)
