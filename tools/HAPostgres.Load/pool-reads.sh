@@ -81,7 +81,7 @@ END
 rate() { # SIDE PROTOCOL
   # shellcheck disable=SC2016
   docker exec "${server[$1]}" bash -c 'PGPASSWORD=$(</run/secrets/pgbouncer_password) exec "$@"' - \
-    pgbench --no-vacuum --select-only --protocol "$2" --client 8 --jobs 2 --time 2 'host=127.0.0.1 port=6432 user=app sslmode=require' |
+    pgbench --no-vacuum --select-only --protocol "$2" --client 8 --jobs 2 --time 1 'host=127.0.0.1 port=6432 user=app sslmode=require' |
     sed -n 's/^tps = \([0-9]*\).*/\1/p'
 }
 
