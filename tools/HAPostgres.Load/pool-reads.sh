@@ -23,8 +23,8 @@ if [[ ! -d ${sources[earlier]} ]]; then
 fi
 for side in earlier current; do
   # An earlier release can target a runtime that is not installed, and can cause warnings in a later compiler.
-  dotnet build "${sources[$side]}/src/HAPostgres.Cli" --output "${sources[$side]}/artifacts/pool-reads" --disable-build-servers \
-    --verbosity quiet -p:RunAnalyzers=false -p:RollForward=Major -p:TreatWarningsAsErrors=false >&2
+  dotnet build "${sources[$side]}/src/HAPostgres.Cli" --output "${sources[$side]}/artifacts/pool-reads" --verbosity quiet \
+    -p:RunAnalyzers=false -p:RollForward=Major -p:TreatWarningsAsErrors=false >&2
   script=$(git -C "${sources[$side]}" ls-files ':(glob)**/images/build.sh')
   for name in patroni pgbouncer; do
     image[$side-$name]=$("${sources[$side]}/$script" "$name" | cut -d ' ' -f 1)
