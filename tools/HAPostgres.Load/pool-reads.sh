@@ -59,7 +59,7 @@ start() { # SIDE MODE
 END
   dotnet "${sources[$1]}/artifacts/pool-reads/hapg.dll" build --manifest "$folder/cluster.hapg.json" --output "$folder" >&2
   name=$(sed -n 's/^\* = host=\([^ ]*\).*/\1/p' "$folder/reads/pgbouncer/pgbouncer.ini")
-  openssl req -quiet -x509 -newkey rsa:2048 -noenc -subj "/CN=$name" -addext "subjectAltName=DNS:$name" \
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj "/CN=$name" -addext "subjectAltName=DNS:$name" \
     -keyout "$folder/secrets/pgbouncer.key" -out "$folder/secrets/ca.crt"
   cp "$folder/secrets/ca.crt" "$folder/secrets/pgbouncer.crt"
   openssl rand -hex 16 >"$folder/password"
