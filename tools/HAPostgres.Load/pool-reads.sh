@@ -23,8 +23,8 @@ if [[ ! -d ${sources[earlier]} ]]; then
 fi
 for side in earlier current; do
   # An earlier release can target a runtime that is not installed, and can cause warnings in a later compiler.
-  dotnet build "${sources[$side]}/src/HAPostgres.Cli" --output "${sources[$side]}/artifacts/pool-reads" --disable-build-servers \
-    --verbosity quiet -p:RunAnalyzers=false -p:RollForward=Major -p:TreatWarningsAsErrors=false >&2
+  dotnet build "${sources[$side]}/src/HAPostgres.Cli" --output "${sources[$side]}/artifacts/pool-reads" --verbosity quiet \
+    -p:RunAnalyzers=false -p:RollForward=Major -p:TreatWarningsAsErrors=false >&2
   script=$(git -C "${sources[$side]}" ls-files ':(glob)**/images/build.sh')
   for name in patroni pgbouncer; do
     image[$side-$name]=$("${sources[$side]}/$script" "$name" | cut -d ' ' -f 1)
@@ -59,7 +59,7 @@ start() { # SIDE MODE
 END
   dotnet "${sources[$1]}/artifacts/pool-reads/hapg.dll" build --manifest "$folder/cluster.hapg.json" --output "$folder" >&2
   name=$(sed -n 's/^\* = host=\([^ ]*\).*/\1/p' "$folder/reads/pgbouncer/pgbouncer.ini")
-  openssl req -quiet -x509 -newkey rsa:2048 -noenc -subj "/CN=$name" -addext "subjectAltName=DNS:$name" \
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj "/CN=$name" -addext "subjectAltName=DNS:$name" \
     -keyout "$folder/secrets/pgbouncer.key" -out "$folder/secrets/ca.crt"
   cp "$folder/secrets/ca.crt" "$folder/secrets/pgbouncer.crt"
   openssl rand -hex 16 >"$folder/password"
@@ -81,7 +81,7 @@ END
 rate() { # SIDE PROTOCOL
   # shellcheck disable=SC2016
   docker exec "${server[$1]}" bash -c 'PGPASSWORD=$(</run/secrets/pgbouncer_password) exec "$@"' - \
-    pgbench --no-vacuum --select-only --protocol "$2" --client 8 --jobs 2 --time 2 'host=127.0.0.1 port=6432 user=app sslmode=require' |
+    pgbench --no-vacuum --select-only --protocol "$2" --client 8 --jobs 2 --time 1 'host=127.0.0.1 port=6432 user=app sslmode=require' |
     sed -n 's/^tps = \([0-9]*\).*/\1/p'
 }
 
