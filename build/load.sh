@@ -24,6 +24,7 @@
 #   build/load.sh browsers   the status page in ten browsers for 30 minutes, and while a host is lost
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
 #   build/load.sh client [TEXT...]  HAPostgres.Client against plain Npgsql, on two servers without a lab; TEXT selects rows
+#   build/load.sh client-ports [TEXT...]  the same through the poolers and proxies of the example cluster
 #
 # These benchmarks can share one run: build/load.sh images reads rotation upgrade
 # Writes Markdown. None of it passes or fails. Ends everything that it started.
@@ -36,11 +37,11 @@ case ${commands:-$#,${1-}} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,statements | yes) ;;
   1,tenants | 1,tenant-restore | 1,import | 1,large-upgrades | 1,migrations | 1,switchover | 1,browsers) ;;
   *,client | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$@" ;;
-  2,pool-reads) ;;
+  2,pool-reads | *,client-ports) ;;
   *)
     echo "load.sh: specify pool-reads COMMIT, hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation," \
       "upgrade, images, statements, tenants, tenant-restore, import, large-upgrades, migrations, switchover, browsers," \
-      "lost-host or client" >&2
+      "lost-host, client or client-ports" >&2
     exit 1
     ;;
 esac
@@ -93,4 +94,6 @@ if [[ $commands ]]; then
     -p:NuGetLockFilePath=obj/load.lock.json >&2
   set -- commands "$program/hapg.dll" "$@"
 fi
-dotnet run --project tools/HAPostgres.Load -- "$@"
+configuration=Debug
+[[ $1 != client-ports ]] || configuration=Release
+dotnet run --configuration "$configuration" --project tools/HAPostgres.Load -- "$@"

@@ -9,7 +9,8 @@ if (args is ["commands", var program, .. var benchmarks])
 }
 Task? withOwnServers = args switch
 {
-    ["client", .. var filter] => ClientCosts.RunAsync(filter),
+    ["client", .. var filter] => ClientCosts.OnLoopbackAsync(filter),
+    ["client-ports", .. var filter] => ClientCosts.OnClusterAsync(filter),
     ["lost-host"] => LostHost.RunAsync(),
     ["tenants"] => Tenants.RunAsync(),
     ["tenant-restore"] => TenantRestore.RunAsync(),

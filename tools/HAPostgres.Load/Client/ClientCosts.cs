@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime;
 using HAPostgres.Client;
+using HAPostgres.Cluster;
 
 namespace HAPostgres.Load;
 
@@ -21,39 +22,61 @@ internal static class ClientCosts
     public const int Rows = 5000;
     public const int MostCallers = 50;
 
-    private const int Rounds = 14;
+    private const int Rounds = 30;
 
     private static readonly TimeSpan s_slice = TimeSpan.FromMilliseconds(100);
+
+    private static readonly string s_table = $"""
+        CREATE TABLE "Orders" ("Id" serial PRIMARY KEY, "Item" text, "Amount" int, "At" timestamptz);
+        INSERT INTO "Orders" ("Item", "Amount", "At") SELECT 'item ' || n, n, now() FROM generate_series(1, {Rows}) n;
+        ANALYZE "Orders"
+        """;
 
     public static int AnyId => Random.Shared.Next(Rows) + 1;
 
     /// <param name="filter">Selects the rows whose pool mode and name contain one of these texts. All rows run if there is none.</param>
-    public static async Task RunAsync(string[] filter)
+    public static async Task OnLoopbackAsync(string[] filter)
     {
         using Servers servers = new("max_connections = 1000");
         string certificate = EnableTls(servers);
-        servers.LeadingServer.Sql(
-            $"""
-            SET ROLE shop;
-            CREATE TABLE "Orders" ("Id" serial PRIMARY KEY, "Item" text, "Amount" int, "At" timestamptz);
-            INSERT INTO "Orders" ("Item", "Amount", "At") SELECT 'item ' || n, n, now() FROM generate_series(1, {Rows}) n;
-            ANALYZE "Orders"
-            """,
-            "shop"
-        );
-        Console.WriteLine($"| Pool mode | Request | 1 caller | {MostCallers} callers | Plain requests per second |\n|---|---|---|---|---|");
+        servers.LeadingServer.Sql($"SET ROLE shop; {s_table}", "shop");
         foreach (PoolMode mode in new[] { PoolMode.Session, PoolMode.Transaction })
+            await WriteTableAsync(mode, () => Connect(servers, mode, certificate), password: null, filter);
+    }
+
+    /// <summary>Measures through the poolers and proxies of the example cluster.</summary>
+    /// <inheritdoc cref="OnLoopbackAsync"/>
+    public static async Task OnClusterAsync(string[] filter)
+    {
+        const string Role = "odoo";
+        ExampleSwarm swarm = new();
+        await swarm.Boot();
+        (await swarm.Deploy("up", "--yes")).Succeeded();
+        ClusterTopology cluster = swarm.Topology;
+        HAPostgresOptions options = new()
         {
-            for (int row = 0; ; row++)
-            {
-                // Each row has new connections, because asynchronous I/O changes how a socket performs later synchronous I/O.
-                await using HAPostgresDataSource shop = Connect(servers, mode, certificate);
-                await using PlainSources plain = new(shop);
-                if (DataSourceWays.Of(shop, plain).Concat(ContextWays.Of(shop, plain)).ElementAtOrDefault(row) is not { } way)
-                    break;
-                if ((mode == PoolMode.Session || way.InBothModes) && (filter is [] || filter.Any($"{mode} {way.Name}".Contains)))
-                    await WriteRowAsync(mode, way);
-            }
+            Hosts = string.Join(',', cluster.Hosts.Select(h => swarm.Lab.AddressOf(h.Name))),
+            Password = LabCluster.Variable("ROLE_ODOO_PASSWORD"),
+            RootCertificate = Path.Combine(ExampleSwarm.Secrets, "tls", "ca.crt"),
+        };
+        HAPostgresDataSource Connect() => new(new(cluster, Role, new(Role), RecoveryEstimate.Of(cluster).HostLost), options);
+        await using (HAPostgresDataSource shop = Connect())
+            await shop.Leader.CreateCommand(s_table).ExecuteNonQueryAsync();
+        await WriteTableAsync(cluster.PgBouncer.PoolMode, Connect, options.Password, filter);
+    }
+
+    private static async Task WriteTableAsync(PoolMode mode, Func<HAPostgresDataSource> connect, string? password, string[] filter)
+    {
+        Console.WriteLine($"| Pool mode | Request | 1 caller | {MostCallers} callers | Plain requests per second |\n|---|---|---|---|---|");
+        for (int row = 0; ; row++)
+        {
+            // Each row has new connections, because asynchronous I/O changes how a socket performs later synchronous I/O.
+            await using HAPostgresDataSource shop = connect();
+            await using PlainSources plain = new(shop, password);
+            if (DataSourceWays.Of(shop, plain).Concat(ContextWays.Of(shop, plain)).ElementAtOrDefault(row) is not { } way)
+                return;
+            if ((mode == PoolMode.Session || way.InBothModes) && (filter is [] || filter.Any($"{mode} {way.Name}".Contains)))
+                await WriteRowAsync(mode, way);
         }
     }
 

@@ -4,13 +4,16 @@ using Npgsql;
 namespace HAPostgres.Load;
 
 /// <summary>Npgsql's own data sources, with the connection strings of the client.</summary>
-internal sealed class PlainSources(HAPostgresDataSource shop) : IAsyncDisposable
+internal sealed class PlainSources(HAPostgresDataSource shop, string? password) : IAsyncDisposable
 {
-    public NpgsqlDataSource Pool { get; } = NpgsqlDataSource.Create(shop.Pool.ConnectionString);
+    public NpgsqlDataSource Pool { get; } = Like(shop.Pool, password);
 
-    public NpgsqlDataSource Leader { get; } = NpgsqlDataSource.Create(shop.Leader.ConnectionString);
+    public NpgsqlDataSource Leader { get; } = Like(shop.Leader, password);
 
-    public NpgsqlDataSource Replicas { get; } = NpgsqlDataSource.Create(shop.Replicas.ConnectionString);
+    public NpgsqlDataSource Replicas { get; } = Like(shop.Replicas, password);
+
+    private static NpgsqlDataSource Like(HostsDataSource source, string? password) =>
+        NpgsqlDataSource.Create(new NpgsqlConnectionStringBuilder(source.ConnectionString) { Password = password });
 
     public async ValueTask DisposeAsync()
     {
