@@ -154,7 +154,10 @@ public class HostSizeTests
             static void AssertSameSizes(ClusterTopology expected, ClusterTopology actual)
             {
                 // Release 0.4 did not derive max_connections from the memory.
-                Assert.Equal(["max_connections"], expected.Postgres.Parameters.Except(actual.Postgres.Parameters).Select(static p => p.Name));
+                Assert.Equal(
+                    ["max_connections"],
+                    expected.Postgres.Parameters.Except(actual.Postgres.Parameters).Select(static p => p.Name)
+                );
                 Assert.Equal(Sizes(expected), Sizes(actual));
             }
 
