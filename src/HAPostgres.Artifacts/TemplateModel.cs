@@ -50,6 +50,7 @@ internal static class TemplateModel
             ["expiring_passwords"] = ExpiringPasswords(topology),
             ["metrics_socket"] = MetricsService.Socket,
             ["leader_name"] = PgBouncerService.LeaderName(topology),
+            ["import_name"] = PgBouncerService.ImportName(topology),
             ["backup_port"] = BackupTopology.Port,
             ["backup_metrics_port"] = BackupTopology.MetricsPort,
             ["backup_name"] = ServiceNames.Backup,

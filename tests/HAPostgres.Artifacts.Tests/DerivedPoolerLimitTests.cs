@@ -1,4 +1,5 @@
 using System.Globalization;
+using HAPostgres.Artifacts.Shared;
 
 namespace HAPostgres.Artifacts.Tests;
 

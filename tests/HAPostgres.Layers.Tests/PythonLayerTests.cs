@@ -69,10 +69,14 @@ public partial class PythonLayerTests
     [InlineData(@"ssl\.(SSLContext|create_default_context)\(", "common/tls.py")]
     [InlineData(@"HTTPSConnection\(|urlopen|'curl'", "common/https.py")]
     [InlineData("/v3/", "common/etcd.py")]
-    [InlineData("restapi_password|8008", "common/patroni.py")]
+    // The PgBouncer image has no http.client, so it cannot use common/patroni.py.
+    [InlineData("restapi_password|8008", "common/patroni.py", "pooler/pool_entries.py")]
     [InlineData(@"<< 32|\[8:16\]", "common/wal.py")]
-    public void Only_one_module_is_the_client_of_a_program_or_parses_its_format(string pattern, string module) =>
-        Assert.Equal([Package + module], s_files.Where(file => Regex.IsMatch(file.Value, pattern)).Select(static file => file.Key));
+    public void Only_one_module_is_the_client_of_a_program_or_parses_its_format(string pattern, params string[] modules) =>
+        Assert.Equal(
+            modules.Select(static module => Package + module),
+            s_files.Where(file => Regex.IsMatch(file.Value, pattern)).Select(static file => file.Key).Order(StringComparer.Ordinal)
+        );
 
     private static string PartOf(string file) => file[Package.Length..].Split('/', '.')[0];
 

@@ -98,8 +98,8 @@ internal static class SizingPage
             and half of their memory limit. `/dev/shm` is a quarter of the member's memory limit, and at least 64MB.
 
             If a member runs out of memory, the kernel kills a client session, and not the postmaster or Patroni. PostgreSQL then closes all
-            sessions and recovers by itself. Sessions are also the kernel's first choice if the whole host runs out of memory, so set limits
-            on other containers.
+            sessions and recovers automatically. Sessions are also the kernel's first choice if the whole host runs out of memory, so set
+            limits on other containers.
 
             The compiler checks that each host has enough memory ([HAPG7002](rules/HAPG7002.md)), and enough CPUs for all reservations
             ([HAPG7005](rules/HAPG7005.md)) and for each service's limit ([HAPG7009](rules/HAPG7009.md)).

@@ -1,6 +1,5 @@
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Probes;
 
 namespace HAPostgres.Runtime.Diagnosis;
 

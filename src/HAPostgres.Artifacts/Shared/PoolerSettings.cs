@@ -1,7 +1,6 @@
-using HAPostgres.Artifacts.Stack;
 using static System.FormattableString;
 
-namespace HAPostgres.Artifacts;
+namespace HAPostgres.Artifacts.Shared;
 
 /// <summary>
 /// PgBouncer's settings for single roles and databases. A change of pgbouncer.ini restarts the poolers, so most of these settings are in
@@ -40,11 +39,9 @@ internal sealed class PoolerSettings(ClusterTopology topology)
         }
     }
 
-    /// <summary>The databases that use <see cref="ImportHost"/>.</summary>
+    /// <summary>The databases that the poolers reach through the import service.</summary>
     public string[] Imports =>
         [.. topology.Postgres.Databases.Select(static d => d.Name).Where(n => topology.ImportFrom?.Includes(n) == true)];
-
-    public string ImportHost => PgBouncerService.ImportName(topology);
 
     public int DefaultPoolSize => Pool.SizeIn(Pool.PoolMode);
 

@@ -2,10 +2,9 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Runtime.Probes;
+namespace HAPostgres.Runtime.Planning;
 
 internal enum ConnectionLimit
 {
