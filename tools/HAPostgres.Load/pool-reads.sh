@@ -67,7 +67,8 @@ END
     cp "$folder/password" "$folder/secrets/${name,,}"
   done
   chown -R 999 "$folder"
-  mapfile -t variables < <(sed -En 's/^ *(HAPG_MAX_[A-Z_]*): "?([0-9]+)"?$/--env=\1=\2/p' "$folder"/reads/stack.yml)
+  mapfile -t variables < <(sed -En 's/^ *(HAPG_MAX_[A-Z_]*): "?([0-9]+)"?$/--env=\1=\2/p' "$folder/reads/docker-compose.infra.yml")
+  ((${#variables[@]} > 0))
   pooler=$(docker run --detach --network none --volume "$folder/secrets:/run/secrets:ro" \
     --volume "$folder/reads/pgbouncer:/etc/pgbouncer:ro" "${variables[@]}" "${image[$1-pgbouncer]}")
   containers+=("$pooler")
