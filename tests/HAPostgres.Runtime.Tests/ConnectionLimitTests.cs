@@ -1,6 +1,7 @@
 using System.Text.Json;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Planning;
 using Xunit;
 
@@ -90,6 +91,17 @@ public class ConnectionLimitTests
             Assert.Equal(severity, found.Select(static f => f.GetProperty("severity").GetString()).SingleOrDefault());
             Assert.All(found, f => Assert.Contains(limit!, $"{f.GetProperty("what")}", StringComparison.Ordinal));
         });
+
+    [Fact]
+    public void Unavailable_logs_are_one_warning()
+    {
+        var unavailable = Observation.NotSeen<Rejection[]>("no log from the host");
+
+        var findings = Findings.Of(Example.Topology, new() { Rejections = [unavailable, unavailable] });
+
+        Finding finding = Assert.Single(findings, static f => f.What.Contains("no log from the host", StringComparison.Ordinal));
+        Assert.Equal(("rejections-unknown", Severity.Warning), (finding.Id, finding.Severity));
+    }
 
     private static string[] Tasks(InMemoryCluster cluster) =>
         [.. cluster.Swarm.Services.Select(static s => s.Spec!.Name!).Order(StringComparer.Ordinal).SelectMany(cluster.Swarm.RunningTasks)];

@@ -29,7 +29,6 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
                 .. State.Access.Failed("logins"),
                 .. State.Work.Failed("the sessions"),
                 .. State.Errors.Failed("the logs"),
-                .. State.Rejections.SelectMany(static log => log.Failed("the logs of rejected clients")).Take(1),
                 .. State.Upkeep.Failed("the swarm's settings"),
                 .. State.DataPathPort.Failed("the swarm's data path port"),
                 .. State.Updates.Failed("security updates"),

@@ -12,7 +12,16 @@ internal sealed class RejectionRules(ClusterTopology manifest, ClusterState stat
     private static readonly TimeSpan s_current = TimeSpan.FromMinutes(1),
         s_recent = TimeSpan.FromMinutes(10);
 
-    public override IEnumerable<Finding> Find() =>
+    public override IEnumerable<Finding> Find() => [.. Rejected, .. Unknown.Take(1)];
+
+    /// <summary>This is only a warning, because Swarm can fail to serve the logs of a healthy host that has been down.</summary>
+    private IEnumerable<Finding> Unknown =>
+        from error in State.Rejections.SelectMany(static log => log.Failed("a log"))
+        select Finding
+            .Warning("rejections-unknown", "logs", $"whether clients were rejected is unknown: {error}")
+            .Advise("If a host has been down, restart its Docker Engine to make its logs available.");
+
+    private IEnumerable<Finding> Rejected =>
         from rejection in State.Rejections.SelectMany(static log => log.Known ?? [])
         where State.At - rejection.At < s_recent
         orderby rejection.At descending
