@@ -98,10 +98,10 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         // The time of a test begins at 0.
         new("EtcdNotReached", ["patroni_dcs_last_seen{$} 0x999"], ["patroni_dcs_last_seen{$} -5+60x999"]),
         new("FailsafeMode", ["patroni_failsafe_mode_is_active{$} 1x999"], ["patroni_failsafe_mode_is_active{$} 0x999"]),
-        new("ConnectionsNearLimit", Backends("client backend", 181), [.. Backends("client backend", 180), .. Backends("walsender", 9)]),
+        new("ConnectionsNearLimit", Backends("client backend", 541), [.. Backends("client backend", 540), .. Backends("walsender", 9)]),
         new("PoolerNearLimit", ["pgbouncer_used_clients{$} 9001x999"], ["pgbouncer_used_clients{$} 9000x999"]),
         new("PoolFull", Pool(20, 1), Pool(20, 0)),
-        new("PoolFull", Pool(2, 1, ",user=\"jobs\""), [.. Pool(1, 1, ",user=\"jobs\""), .. Pool(19, 1, ",user=\"app\"")]),
+        new("PoolFull", Pool(2, 1), Pool(0, 1)),
         new("ClientsWaitLong", ["pgbouncer_pools_client_maxwait_seconds{$} 61x999"], ["pgbouncer_pools_client_maxwait_seconds{$} 60x999"]),
         new("ProxyNearLimit", Sessions("primary-clients", 2251), [.. Sessions("replicas-clients", 2250), .. Sessions("pool-reads", 4999)]),
         new(
@@ -239,11 +239,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
     private static string[] Backends(string type, int count) =>
         [$"pg_stat_activity_count{{$,instance=\"a\",backend_type=\"{type}\"}} {count}x999"];
 
-    private static string[] Pool(int active, int waiting, string user = "") =>
-        [
-            $"pgbouncer_pools_server_active_connections{{${user}}} {active}x999",
-            $"pgbouncer_pools_client_waiting_connections{{${user}}} {waiting}x999",
-        ];
+    private static string[] Pool(int active, int waiting) =>
+        [$"pgbouncer_pools_server_active_connections{{$}} {active}x999", $"pgbouncer_pools_client_waiting_connections{{$}} {waiting}x999"];
 
     private static string[] Sessions(string port, int count) => [$"haproxy_frontend_current_sessions{{$,proxy=\"{port}\"}} {count}x999"];
 

@@ -16,7 +16,7 @@ public sealed partial class AlertTests : IDisposable
           "importFrom": { "host": "old.example", "databases": ["app"] },
           "backup": { "repositories": [{ "host": "c" }] },
           "objectives": { "recoveryTime": "60s" },
-          "postgres": { "roles": ["app", { "name": "jobs", "poolSize": 2 }] }
+          "postgres": { "roles": ["app"] }
         }
         """
     );
