@@ -56,6 +56,7 @@ fi
 exec {permission}<> <(:)
 HAPG_PERMISSION_DESCRIPTOR=$permission patroni /etc/patroni &
 patroni=$!
+trap 'kill -KILL "$patroni" 2>/dev/null || true' EXIT
 
 # Patroni must not start with a record that may be older than the data, or with data that the leader lacks. One interpreter waits for that
 # decision and then becomes the watcher. Perl restarts the watcher, because Bash exits if it cannot fork.
@@ -69,6 +70,7 @@ read -r decision < <(
 [[ $decision == 'Patroni may start' ]] || fail "the election failed; see the error above"
 stopping=''
 trap 'stopping=1; kill -TERM "$patroni"' TERM INT
+trap - EXIT
 echo >&"$permission"
 exec {permission}>&-
 

@@ -116,7 +116,9 @@ public class OutdatedRecordTests
         await cluster.Start(old);
         await UntilLogged(cluster[old], "this member has diverged from");
         await Until(cluster.Etcd, "etcd has the reason", "entrypoint etcdctl get --prefix /service/orders/witness | grep 'commit.* after'");
-        Assert.DoesNotContain("patroni", await Programs(cluster[old]));
+        Assert.DoesNotContain("postgres", await Programs(cluster[old]));
+        // Patroni's process only waits for the election, so it does not listen.
+        Assert.Equal("7", await Ask(cluster[old], "curl --silent --insecure https://127.0.0.1:8008/liveness || echo $?"));
 
         await Ask(cluster[old], "mkfifo data/hapostgres.rewinding");
         await cluster.UntilHealthy();

@@ -267,6 +267,8 @@ class Patches(unittest.TestCase):
         reading, writing = os.pipe()
         started = self.enterContext(patch('patroni.__main__.patroni_main'))
         self.enterContext(patch('sys.argv', ['patroni']))
+        # As process 1, Patroni would fork.
+        self.enterContext(patch('os.getpid', return_value=2))
         self.enterContext(patch.dict(os.environ, HAPG_PERMISSION_DESCRIPTOR=str(reading)))
         process = threading.Thread(target=main, daemon=True)
         process.start()
