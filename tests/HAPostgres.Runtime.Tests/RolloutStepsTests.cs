@@ -59,6 +59,26 @@ public class RolloutStepsTests
             Assert.Equal(6, DeployOutput.TookWhatItShowed(said));
         });
 
+    [Theory]
+    [InlineData("transaction", true)]
+    [InlineData("session", false)]
+    public void A_rollback_of_the_images_replaces_poolers_that_load_the_module_before_the_members(string mode, bool poolersFirst) =>
+        VirtualTime.Run(async clock =>
+        {
+            string Tagged(string tag) =>
+                $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{mode}}" }, "images": { "tag": "{{tag}}" } }""";
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Tagged("1"), "a", "b", "c");
+            (_, string update) = await cluster.PlanAndDeployAsync(Tagged("2"), new());
+
+            string rollback = (await cluster.RunAsync(DeployCommand.Definition, "--rollback", "--yes")).Said;
+
+            DeployOutput.TookWhatItShowed(rollback);
+            Assert.False(PoolersAreFirst(update));
+            Assert.Equal(poolersFirst, PoolersAreFirst(rollback));
+
+            static bool PoolersAreFirst(string steps) => Regex.Match(steps, "restart (pgbouncer|patroni)").Value == "restart pgbouncer";
+        });
+
     // The next etcd leader must be healthy. A member that is restarting during the plan can be healthy by the time of that step.
     private static string WithAnySuccessor(string steps) => Regex.Replace(steps, "etcd-[abc](?=: take over as etcd leader)", "etcd");
 

@@ -123,6 +123,8 @@ internal sealed partial record ClusterState
     /// <summary>Whether roles and databases stay as they are: what a rollback returns to had those that it needs.</summary>
     public bool KeepsObjects { get; init; }
 
+    public bool IsRollback { get; init; }
+
     public ServiceSpec? Spec(string name) => Specs.FirstOrDefault(s => s.Name == name);
 
     /// <summary>Whether the cluster itself was asked: it is not where nobody is there, as the managers know.</summary>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Objects;
+using HAPostgres.Parameters;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
@@ -39,6 +40,9 @@ internal sealed record RolloutState
     /// <summary>Whether the proxies show this machine nothing of the members.</summary>
     public bool PortsFailed { get; init; }
 
+    /// <summary>Whether the members return to an earlier image, which may lack the module that the running poolers load.</summary>
+    public bool PoolersFirst { get; private init; }
+
     /// <summary>Patroni's dynamic configuration; null where there is none yet, or it could not be read.</summary>
     public JsonObject? Dynamic { get; init; }
 
@@ -76,6 +80,13 @@ internal sealed record RolloutState
                 : cluster.Members.IsSeen(out ClusterView? view, out _) ? view
                 : null,
             PortsFailed = cluster.PortsFailed,
+            PoolersFirst =
+                cluster.IsRollback
+                && PoolingModule.IsNeeded(topology)
+                && desired.Services.Any(s =>
+                    ServiceKinds.Of(topology, s.Name!) == ServiceKind.Patroni
+                    && cluster.Spec(s.Name!)?.TaskTemplate?.ContainerSpec?.Image != s.TaskTemplate?.ContainerSpec?.Image
+                ),
             EtcdSteps =
                 cluster.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps
                 : hasEtcd || topology.Etcd.HostPort is null ? []

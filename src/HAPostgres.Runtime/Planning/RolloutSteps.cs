@@ -33,6 +33,7 @@ internal static class RolloutSteps
         ?? OfEtcd(state, static s => s is { Leaves: false, Kind: not EtcdStepKind.AddHostUrl })
         ?? (state.Missing.Count > 0 ? Create(topology, state, state.Missing[0]) : null)
         ?? UpdateOfEtcd(topology, state)
+        ?? (state is { PoolersFirst: true, Members.Leader: not null } ? Update(topology, state, ServiceKind.Pooler) : null)
         ?? (
             state.HasMembers && OfMembers(topology, desired, state) is { } ofMembers
                 ? ofMembers with

@@ -39,7 +39,13 @@ internal sealed record Deployment(
         ClusterTopology topology = context.Topology;
         ClusterState before = await new StateReader(context).ForPlanAsync(cancel);
         before = options.Finish ? await AfterFinishAsync(context, before, cancel) : before;
-        before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
+        before = options.Rollback
+            ? before with
+            {
+                KeepsObjects = true,
+                IsRollback = true,
+            }
+            : await DueCertificates.AddToAsync(context, before, cancel);
         desired = desired.WithHostNames(topology, setup?.Labeled(topology, before.Nodes) ?? before.Nodes);
         desired = desired with { Bootstraps = !before.HasRun && before.Members.Known?.ServingLeader is null };
         Notifications notifications = new(context);

@@ -219,7 +219,7 @@ internal sealed class RollingUpdate(
             _state = _state with { Members = await ClusterObserver.SeeAsync(context, cancel) };
         else
         {
-            _before = await ReadAgainAsync(cancel) with { KeepsObjects = _before.KeepsObjects };
+            _before = await ReadAgainAsync(cancel) with { KeepsObjects = _before.KeepsObjects, IsRollback = _before.IsRollback };
             _state = RolloutState.Of(Topology, desired, _before) with { Taken = _state.Taken };
         }
         _state = _state with { PortsFailed = context.Observer.PortsFailed };
