@@ -31,7 +31,10 @@ internal sealed class UpdateFromPreviousRelease : Scenario
         await cluster.Hapg("deploy", "--rollback", "--yes");
         await cluster.UseRelease(Needs.Commit);
         await cluster.Edit(static m => m["postgres"]!["parameters"]!.AsObject().Remove("work_mem"));
-        await cluster.Hapg("plan");
+        // A rollback does not revert roles, and the default of their limit depends on the release.
+        Assert.All(LiveCluster.Json(await cluster.TryHapg("plan", "--json")).GetProperty("changes").EnumerateArray(), static change =>
+            Assert.Equal("connectionLimit", change.GetProperty("what").GetString())
+        );
 
         await cluster.UseRelease(null);
         await cluster.Hapg("deploy", "--yes");
