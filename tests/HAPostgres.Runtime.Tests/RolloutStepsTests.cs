@@ -66,7 +66,9 @@ public class RolloutStepsTests
         VirtualTime.Run(async clock =>
         {
             string Tagged(string tag) =>
-                $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{mode}}" }, "images": { "tag": "{{tag}}" } }""";
+                $$"""
+                    { "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{mode}}" }, "images": { "tag": "{{tag}}" } }
+                    """;
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Tagged("1"), "a", "b", "c");
             (_, string update) = await cluster.PlanAndDeployAsync(Tagged("2"), new());
 
