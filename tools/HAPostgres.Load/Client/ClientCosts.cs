@@ -22,7 +22,7 @@ internal static class ClientCosts
     public const int Rows = 5000;
     public const int MostCallers = 50;
 
-    private const int Rounds = 14;
+    private const int Rounds = 40;
 
     private static readonly TimeSpan s_slice = TimeSpan.FromMilliseconds(100);
 
