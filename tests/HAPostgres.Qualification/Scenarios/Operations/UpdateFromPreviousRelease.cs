@@ -35,6 +35,8 @@ internal sealed class UpdateFromPreviousRelease : Scenario
         Assert.All(LiveCluster.Json(await cluster.TryHapg("plan", "--json")).GetProperty("changes").EnumerateArray(), static change =>
             Assert.Equal("connectionLimit", change.GetProperty("what").GetString())
         );
+        await cluster.Hapg("deploy", "--yes");
+        await cluster.Hapg("plan");
 
         await cluster.UseRelease(null);
         await cluster.Hapg("deploy", "--yes");
