@@ -5,7 +5,8 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Starts a transaction for a command that needs one, and sets the timeouts of migrations.</summary>
-internal sealed class CommandInterceptor : DbCommandInterceptor
+/// <remarks>One object for both jobs spares EF Core a composite interceptor, which is slow for short queries.</remarks>
+internal sealed class CommandInterceptor(bool observesResults) : CommandResultInterceptor(observesResults)
 {
     private const string LeftOut = "ns.nspname NOT IN ('pg_catalog', 'information_schema'";
 
@@ -43,13 +44,19 @@ internal sealed class CommandInterceptor : DbCommandInterceptor
         CommandEventData eventData,
         InterceptionResult<DbDataReader> result,
         CancellationToken cancellationToken = default
-    ) => new(ExecutingAsync(command, eventData, result, async: true, cancellationToken));
+    ) => IsOrdinaryQuery(eventData) ? new(result) : new(ExecutingAsync(command, eventData, result, async: true, cancellationToken));
 
     public static bool IsQuery(CommandEventData eventData) =>
         eventData.CommandSource is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
 
     public static bool IsBulkWrite(CommandEventData eventData) =>
         eventData.CommandSource is CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete;
+
+    private static bool IsOrdinaryQuery(CommandEventData eventData) =>
+        IsQuery(eventData)
+        && eventData.Context is { } context
+        && ContextSession.Of(context) is { Migration: null, HasLostSession: false } session
+        && Operation.Current?.RepeatsQueriesOf(session) != true;
 
     private static async Task<InterceptionResult<T>> ExecutingAsync<T>(
         DbCommand command,

@@ -5,7 +5,8 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Ends the transaction that <see cref="CommandInterceptor"/> started, and records what a command may have committed.</summary>
-internal sealed class CommandResultInterceptor : DbCommandInterceptor
+/// <param name="observesResults">False if another instance observes them.</param>
+internal class CommandResultInterceptor(bool observesResults) : DbCommandInterceptor
 {
     public override int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
         ExecutedAsync(command, eventData, result, async: false).GetAwaiter().GetResult();
@@ -25,7 +26,7 @@ internal sealed class CommandResultInterceptor : DbCommandInterceptor
         CommandExecutedEventData eventData,
         DbDataReader result,
         CancellationToken cancellationToken = default
-    ) => new(ExecutedAsync(command, eventData, result, async: true));
+    ) => NoteQuery(command, eventData) ? new(result) : new(ExecutedAsync(command, eventData, result, async: true));
 
     public override void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
         FailedAsync(command, eventData, eventData.Exception, async: false).GetAwaiter().GetResult();
@@ -45,9 +46,24 @@ internal sealed class CommandResultInterceptor : DbCommandInterceptor
         CancellationToken cancellationToken = default
     ) => FailedAsync(command, eventData, null, async: true);
 
-    private static async Task<T> ExecutedAsync<T>(DbCommand command, CommandExecutedEventData eventData, T result, bool async)
+    /// <returns>False if the command is not a query.</returns>
+    private bool NoteQuery(DbCommand command, CommandExecutedEventData eventData)
     {
-        if (eventData.Context is null)
+        if (!observesResults || eventData.Context is null || !CommandInterceptor.IsQuery(eventData))
+            return false;
+        var session = ContextSession.Of(eventData.Context);
+        Operation? operation = Operation.Current;
+        operation?.NoteUse(session, saves: false);
+        if (session.HasTransaction)
+            NoteInTransaction(session, command, eventData);
+        else if (session.CommandTransaction is null)
+            operation?.NoteQuery();
+        return true;
+    }
+
+    private async Task<T> ExecutedAsync<T>(DbCommand command, CommandExecutedEventData eventData, T result, bool async)
+    {
+        if (!observesResults || eventData.Context is null || NoteQuery(command, eventData))
             return result;
         var session = ContextSession.Of(eventData.Context);
         Operation.Current?.NoteUse(session, saves: false);
@@ -71,9 +87,9 @@ internal sealed class CommandResultInterceptor : DbCommandInterceptor
         return result;
     }
 
-    private static async Task FailedAsync(DbCommand command, CommandEventData eventData, Exception? error, bool async)
+    private async Task FailedAsync(DbCommand command, CommandEventData eventData, Exception? error, bool async)
     {
-        if (eventData.Context is null)
+        if (!observesResults || eventData.Context is null)
             return;
         var session = ContextSession.Of(eventData.Context);
         Operation.Current?.NoteUse(session, saves: false);

@@ -80,7 +80,10 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         DbConnection connection,
         ConnectionEventData eventData,
         InterceptionResult result
-    ) => new(ClosingAsync(connection, eventData, result, async: true));
+    ) =>
+        ContextSession.Of(eventData.Context!) is { CommandTransaction: null, Failure: null }
+            ? new(result)
+            : new(ClosingAsync(connection, eventData, result, async: true));
 
     public override void ConnectionClosed(DbConnection connection, ConnectionEndEventData eventData) =>
         ContextSession.Of(eventData.Context!).ReloadChangedTypesAsync(async: false).GetAwaiter().GetResult();

@@ -90,6 +90,9 @@ internal sealed class ContextSession
 
     public bool IsClosed => Connection.DbConnection.State == ConnectionState.Closed;
 
+    /// <summary>Whether the session ended during a successful commit, and the connection has not been closed since.</summary>
+    public bool HasLostSession => _reopened is not null;
+
     /// <summary>The last failure that has not been inspected.</summary>
     public Exception? Failure { get; set; }
 

@@ -1,7 +1,5 @@
 using System.Data;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
 
@@ -38,27 +36,9 @@ public static class HAPostgresDbContextExtensions
         Action<NpgsqlDbContextOptionsBuilder>? configure = null
     )
     {
-        options.UseNpgsql(database.Pool.DataSource, npgsql =>
-        {
-            // AddDbContext runs this for each context, and each call on the builder copies the options.
-            if (configure is not null)
-            {
-                npgsql.ExecutionStrategy(Own);
-                configure(npgsql);
-            }
-            if ((configure is null ? Own : RelationalOptionsExtension.Extract(options.Options).ExecutionStrategyFactory) is { } create)
-                npgsql.ExecutionStrategy(dependencies => GuardedStrategy.Around(create(dependencies), dependencies));
-        });
-        if (options.Options.FindExtension<HAPostgresOptionsExtension>() is null)
-            options.AddInterceptors(OrderedInterceptors.Own);
-        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new HAPostgresOptionsExtension(database));
+        if (configure is not null || !ProviderOptions.TryCopyDefaults(options, database))
+            ProviderOptions.Configure(options, database, configure);
         return options;
-
-        // Aspire inspects the strategy without a context.
-        IExecutionStrategy Own(ExecutionStrategyDependencies dependencies) =>
-            dependencies.CurrentContext is null
-                ? new FailoverStrategy(dependencies, database)
-                : new DeferredStrategy(dependencies, database);
     }
 
     /// <summary>

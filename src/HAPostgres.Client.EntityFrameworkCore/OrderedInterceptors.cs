@@ -11,25 +11,22 @@ namespace HAPostgres.Client;
 /// </summary>
 internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable<IInterceptor> injected) : IInterceptors
 {
-    private static readonly IInterceptor[] s_first = [new CommandResultInterceptor(), new SaveResultInterceptor()];
+    private static readonly IInterceptor[] s_first = [new CommandResultInterceptor(observesResults: true), new SaveResultInterceptor()];
 
-    private static readonly IInterceptor[] s_last =
-    [
-        new ConnectionInterceptor(),
-        new TransactionInterceptor(),
-        new CommandInterceptor(),
-        new SaveInterceptor(),
-    ];
+    private static readonly IInterceptor[] s_last = Last(observesResults: false);
 
     private IInterceptor[]? _ordered;
     private IInterceptorAggregator[]? _aggregators;
 
-    public static IInterceptor[] Own { get; } = [.. s_first, .. s_last];
+    public static IInterceptor[] Own { get; } = [new SaveResultInterceptor(), .. Last(observesResults: true)];
 
     /// <summary>EF Core calls this method for each event. Contexts without interceptors of the application share the results.</summary>
     public TInterceptor? Aggregate<TInterceptor>()
         where TInterceptor : class, IInterceptor =>
         (_ordered ??= Order()) == Own ? (Shared<TInterceptor>.Result ??= new(Combine<TInterceptor>())).Value : Combine<TInterceptor>();
+
+    private static IInterceptor[] Last(bool observesResults) =>
+        [new ConnectionInterceptor(), new TransactionInterceptor(), new CommandInterceptor(observesResults), new SaveInterceptor()];
 
     private TInterceptor? Combine<TInterceptor>()
         where TInterceptor : class, IInterceptor =>
