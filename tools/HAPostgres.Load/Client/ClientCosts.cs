@@ -22,9 +22,8 @@ internal static class ClientCosts
     public const int Rows = 5000;
     public const int MostCallers = 50;
 
-    private const int Rounds = 40;
-
-    private static readonly TimeSpan s_slice = TimeSpan.FromMilliseconds(100);
+    /// <summary>The machine's speed varies, so the sides alternate as often as the number of callers permits.</summary>
+    private static readonly TimeSpan s_slicePerCaller = TimeSpan.FromMilliseconds(2);
 
     private static readonly string s_table = $"""
         CREATE TABLE "Orders" ("Id" serial PRIMARY KEY, "Item" text, "Amount" int, "At" timestamptz);
@@ -89,10 +88,10 @@ internal static class ClientCosts
         {
             TimeSpan compiled = JitInfo.GetCompilationTime();
             await CompareAsync(way, MostCallers, rounds: 2);
-            quiet = JitInfo.GetCompilationTime() - compiled < s_slice / 10 ? quiet + 1 : 0;
+            quiet = JitInfo.GetCompilationTime() - compiled < TimeSpan.FromMilliseconds(10) ? quiet + 1 : 0;
         }
-        (double Ratio, double Rate) many = await CompareAsync(way, MostCallers, Rounds),
-            one = await CompareAsync(way, callers: 1, Rounds);
+        (double Ratio, double Rate) many = await CompareAsync(way, MostCallers, rounds: 60),
+            one = await CompareAsync(way, callers: 1, rounds: 1000);
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -111,17 +110,18 @@ internal static class ClientCosts
             // Each side runs first in every other round.
             int side = (slice + 1) / 2 % 2;
             var since = Stopwatch.StartNew();
-            int[] counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => CallAsync(sides[side], caller, since)));
+            bool Continues() => since.Elapsed < s_slicePerCaller * callers;
+            int[] counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(caller => CallAsync(sides[side], caller, Continues)));
             totals[side] = (totals[side].Requests + counts.Sum(), totals[side].Time + since.Elapsed);
         }
         double[] rates = [.. totals.Select(static t => t.Requests / t.Time.TotalSeconds)];
         return (rates[1] / rates[0], rates[0]);
     }
 
-    private static async Task<int> CallAsync(Func<int, Task> request, int caller, Stopwatch since)
+    private static async Task<int> CallAsync(Func<int, Task> request, int caller, Func<bool> continues)
     {
         int count = 0;
-        for (; since.Elapsed < s_slice; count++)
+        for (; continues(); count++)
         {
             // As in a web server, each request starts from the thread pool's queue.
             await Task.Yield();
