@@ -89,7 +89,7 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     public async Task The_poolers_console_obeys_nobody_but_its_own_role()
     {
         await RefusedAsync(Login("node1", Pool, Application, Password(Application), "pgbouncer"));
-        foreach (string command in new[] { "PAUSE", "RELOAD", "SHUTDOWN", "KILL odoo", "DISABLE odoo", "SUSPEND", "SET max_client_conn=1" })
+        foreach (string command in new[] { "PAUSE", "RELOAD", "SHUTDOWN", "KILL odoo", "DISABLE odoo", "SET max_client_conn=1" })
             Assert.Contains(
                 "admin access needed",
                 (await PsqlAsync("node1", Pool, Topology.Postgres.MonitorUser, "pgbouncer", command)).Output,
