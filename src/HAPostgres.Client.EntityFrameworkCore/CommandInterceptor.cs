@@ -5,7 +5,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Starts a transaction for a command that needs one, and sets the timeouts of migrations.</summary>
-/// <remarks>One object for both jobs spares EF Core a composite interceptor, which is slow for short queries.</remarks>
+/// <remarks>If this instance also observes the results, EF Core does not need a composite interceptor.</remarks>
 internal sealed class CommandInterceptor(bool observesResults) : CommandResultInterceptor(observesResults)
 {
     private const string LeftOut = "ns.nspname NOT IN ('pg_catalog', 'information_schema'";

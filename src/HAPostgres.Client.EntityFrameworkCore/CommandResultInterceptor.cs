@@ -5,7 +5,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Ends the transaction that <see cref="CommandInterceptor"/> started, and records what a command may have committed.</summary>
-/// <param name="observesResults">False if another instance observes them.</param>
+/// <param name="observesResults">False if another instance handles the results and failures of commands.</param>
 internal class CommandResultInterceptor(bool observesResults) : DbCommandInterceptor
 {
     public override int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
@@ -26,7 +26,7 @@ internal class CommandResultInterceptor(bool observesResults) : DbCommandInterce
         CommandExecutedEventData eventData,
         DbDataReader result,
         CancellationToken cancellationToken = default
-    ) => NoteQuery(command, eventData) ? new(result) : new(ExecutedAsync(command, eventData, result, async: true));
+    ) => TryNoteQuery(command, eventData) ? new(result) : new(ExecutedAsync(command, eventData, result, async: true));
 
     public override void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
         FailedAsync(command, eventData, eventData.Exception, async: false).GetAwaiter().GetResult();
@@ -46,8 +46,8 @@ internal class CommandResultInterceptor(bool observesResults) : DbCommandInterce
         CancellationToken cancellationToken = default
     ) => FailedAsync(command, eventData, null, async: true);
 
-    /// <returns>False if the command is not a query.</returns>
-    private bool NoteQuery(DbCommand command, CommandExecutedEventData eventData)
+    /// <returns>Whether the command is a query that this instance has recorded.</returns>
+    private bool TryNoteQuery(DbCommand command, CommandExecutedEventData eventData)
     {
         if (!observesResults || eventData.Context is null || !CommandInterceptor.IsQuery(eventData))
             return false;
@@ -63,7 +63,7 @@ internal class CommandResultInterceptor(bool observesResults) : DbCommandInterce
 
     private async Task<T> ExecutedAsync<T>(DbCommand command, CommandExecutedEventData eventData, T result, bool async)
     {
-        if (!observesResults || eventData.Context is null || NoteQuery(command, eventData))
+        if (!observesResults || eventData.Context is null || TryNoteQuery(command, eventData))
             return result;
         var session = ContextSession.Of(eventData.Context);
         Operation.Current?.NoteUse(session, saves: false);

@@ -22,7 +22,7 @@ internal static class ClientCosts
     public const int Rows = 5000;
     public const int MostCallers = 50;
 
-    /// <summary>The machine's speed varies, so the sides alternate as often as the number of callers permits.</summary>
+    /// <summary>Short intervals reduce the error from the machine's varying speed. More callers need a longer interval.</summary>
     private static readonly TimeSpan s_slicePerCaller = TimeSpan.FromMilliseconds(2);
 
     private static readonly string s_table = $"""
