@@ -31,13 +31,7 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
 
     public override DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
     {
-        // Npgsql's pool keeps the last connection object of each session, which must not keep the context.
-        WeakReference<DirectUse> weak = new(ContextSession.Of(eventData.Context!).DirectUse);
-        result.StateChange += (sender, change) =>
-        {
-            if (weak.TryGetTarget(out DirectUse? use))
-                use.OnStateChange(sender, change);
-        };
+        ContextSession.Of(eventData.Context!).DirectUse.Observe(result);
         return result;
     }
 
@@ -61,14 +55,14 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         DbConnection connection,
         ConnectionEventData eventData,
         InterceptionResult result
-    ) => OpenAsync(connection, eventData, result, async: false, CancellationToken.None).GetAwaiter().GetResult();
+    ) => OpenAsync(connection, eventData, result, async: false, CancellationToken.None).AsTask().GetAwaiter().GetResult();
 
     public override ValueTask<InterceptionResult> ConnectionOpeningAsync(
         DbConnection connection,
         ConnectionEventData eventData,
         InterceptionResult result,
         CancellationToken cancellationToken = default
-    ) => new(OpenAsync(connection, eventData, result, async: true, cancellationToken));
+    ) => OpenAsync(connection, eventData, result, async: true, cancellationToken);
 
     public override InterceptionResult ConnectionClosing(
         DbConnection connection,
@@ -91,7 +85,7 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
     public override Task ConnectionClosedAsync(DbConnection connection, ConnectionEndEventData eventData) =>
         ContextSession.Of(eventData.Context!).ReloadChangedTypesAsync(async: true);
 
-    private static async Task<InterceptionResult> OpenAsync(
+    private static async ValueTask<InterceptionResult> OpenAsync(
         DbConnection connection,
         ConnectionEventData eventData,
         InterceptionResult result,
@@ -101,58 +95,41 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
     {
         var session = ContextSession.Of(eventData.Context!);
         bool waits = !result.IsSuppressed && connection is NpgsqlConnection { State: ConnectionState.Closed };
+        if (waits && session.Unit is { } unit && eventData.ConnectionId == session.Connection.ConnectionId)
+            throw unit.Ended();
         session.DirectUse.IsOpening = true;
+        if (!waits || session.OpenMode == OpenMode.NoWait)
+            return result;
         try
         {
-            return waits ? await WaitAsync(session, (NpgsqlConnection)connection, eventData, async, cancel).ConfigureAwait(false) : result;
+            await session.Database.Pool.OpenAsync((NpgsqlConnection)connection, async, cancel).ConfigureAwait(false);
         }
-        catch
+        catch (NpgsqlException e) when (session.OpenMode == OpenMode.Probe && MissingDatabase(e) is not null)
+        {
+            // EF Core's own attempt gets the same error at the place where the provider expects it.
+            return default;
+        }
+        catch (Exception e)
         {
             // EF Core does not call ConnectionFailed for the exception of an interceptor.
             session.DirectUse.IsOpening = false;
+            // If a host is down, Npgsql wraps the errors of all hosts, and the provider does not recognize this one.
+            if (e is NpgsqlException && MissingDatabase(e) is { } missing)
+                ExceptionDispatchInfo.Throw(missing);
+            if (e is NpgsqlException && Failures.IsFinal(e))
+                Operation.Current?.ExpiredWait = e;
             throw;
         }
+        if (session.OpenMode == OpenMode.Open)
+            return InterceptionResult.Suppress();
+        await ((NpgsqlConnection)connection).CloseAsync(async).ConfigureAwait(false);
+        return default;
     }
 
     private static Task EndOpening(ConnectionEventData eventData)
     {
         ContextSession.Of(eventData.Context!).DirectUse.IsOpening = false;
         return Task.CompletedTask;
-    }
-
-    private static async Task<InterceptionResult> WaitAsync(
-        ContextSession session,
-        NpgsqlConnection closed,
-        ConnectionEventData eventData,
-        bool async,
-        CancellationToken cancel
-    )
-    {
-        if (session.Unit is { } unit && eventData.ConnectionId == session.Connection.ConnectionId)
-            throw unit.Ended();
-        if (session.OpenMode == OpenMode.NoWait)
-            return default;
-        try
-        {
-            await session.Database.Pool.OpenAsync(closed, async, cancel).ConfigureAwait(false);
-        }
-        catch (NpgsqlException e) when (MissingDatabase(e) is { } missing)
-        {
-            // If a host is down, Npgsql wraps the errors of all hosts, and the provider does not recognize this one.
-            if (session.OpenMode == OpenMode.Open)
-                ExceptionDispatchInfo.Throw(missing);
-            // EF Core's own attempt gets the same error at the place where the provider expects it.
-            return default;
-        }
-        catch (NpgsqlException e) when (Failures.IsFinal(e) && Operation.Current is { } running)
-        {
-            running.ExpiredWait = e;
-            throw;
-        }
-        if (session.OpenMode == OpenMode.Open)
-            return InterceptionResult.Suppress();
-        await closed.CloseAsync(async).ConfigureAwait(false);
-        return default;
     }
 
     private static PostgresException? MissingDatabase(Exception error) =>

@@ -20,8 +20,6 @@ internal enum OperationKind
 /// <summary>The attempts of one operation on one context. It reports what they do to a <see cref="RetryGuard"/>.</summary>
 internal sealed class Operation
 {
-    private static readonly AsyncLocal<Scope?> s_current = new();
-
     private readonly ContextSession _session;
     private readonly OperationKind _kind;
     private readonly Operation? _outer = Current;
@@ -30,7 +28,6 @@ internal sealed class Operation
     private DbConnection? _tokenConnection;
     private bool _hasFailed;
     private bool _hasClosed;
-    private bool _hasBroken;
 
     public Operation(ContextSession session, OperationKind kind, RetryGuard guard)
     {
@@ -39,7 +36,7 @@ internal sealed class Operation
         guard.RepeatsQueries |= _outer?._guard.RepeatsQueries == true;
     }
 
-    public static Operation? Current => s_current.Value?.Innermost;
+    public static Operation? Current => (Operation?)Attempt.Current?.InnermostOwner;
 
     public OperationKind Kind => _kind;
 
@@ -102,12 +99,16 @@ internal sealed class Operation
         if (_hasFailed && _wasOpen)
             await CheckSessionAsync(async).ConfigureAwait(false);
         _guard.PrepareAttempt();
-        Scope scope = s_current.Value = new(Current is null ? null : s_current.Value) { Operation = this };
         DbConnection connection = _session.Connection.DbConnection;
         // The attempt stops being current when this asynchronous method returns.
         var attempt = Attempt.Begin();
-        _hasBroken = false;
-        connection.StateChange += OnStateChange;
+        attempt.Owner = this;
+        DirectUse use = _session.DirectUse;
+        (int closes, int breaks) = (use.Closes, use.Breaks);
+        // The application's own connection can outlive many contexts, so it is observed only during an attempt.
+        bool subscribes = connection != use.Observed;
+        if (subscribes)
+            connection.StateChange += use.OnStateChange;
         try
         {
             if (_wasOpen && _kind == OperationKind.Delegate)
@@ -127,13 +128,15 @@ internal sealed class Operation
             if (attempt.HasCommitted)
                 _guard.NoteCommit("it committed a step, or had an open connection outside a transaction");
             (_guard.Failure, _hasFailed) = (e, true);
-            await InspectAsync(connection, e, async).ConfigureAwait(false);
+            await InspectAsync(connection, e, breaks, async).ConfigureAwait(false);
             throw;
         }
         finally
         {
-            connection.StateChange -= OnStateChange;
-            scope.Operation = null;
+            if (subscribes)
+                connection.StateChange -= use.OnStateChange;
+            _hasClosed |= use.Closes != closes;
+            attempt.Owner = null;
             if (_guard.RepeatsQueries)
                 await _session.EndCommandTransactionAsync(async).ConfigureAwait(false);
         }
@@ -145,7 +148,7 @@ internal sealed class Operation
             "Run that query inside IDbContextFactory<TContext>.RunAsync. If the function only reads, declare it as STABLE"
         );
 
-    private async Task InspectAsync(DbConnection connection, Exception error, bool async)
+    private async Task InspectAsync(DbConnection connection, Exception error, int earlierBreaks, bool async)
     {
         if (_guard.RepeatsQueries)
             await _session.EndCommandTransactionAsync(async).ConfigureAwait(false);
@@ -156,7 +159,8 @@ internal sealed class Operation
         if (cause == ExpiredWait)
             throw new RetryLimitExceededException("No connection to the cluster could be opened in time.", error);
         // A command that timed out on a healthy connection would time out again. No interceptor sees a timeout while rows are read.
-        if (cause is NpgsqlException { InnerException: TimeoutException } && !_hasBroken && !_guard.UsesOtherContexts)
+        bool hasBroken = _session.DirectUse.Breaks != earlierBreaks;
+        if (cause is NpgsqlException { InnerException: TimeoutException } && !hasBroken && !_guard.UsesOtherContexts)
             throw NotRetried("a command timed out", "If the command needs more time, increase the command timeout");
         if (
             _guard.RepeatsQueries
@@ -184,19 +188,4 @@ internal sealed class Operation
 
     private InvalidOperationException NotRetried(string reason, string advice) =>
         _guard.NotRetried(reason, advice, mayHaveCommitted: _guard.HasQueried || _guard.RepeatsQueries);
-
-    private void OnStateChange(object sender, StateChangeEventArgs e)
-    {
-        _session.DirectUse.OnStateChange(sender, e);
-        _hasClosed |= e.CurrentState == ConnectionState.Closed;
-        _hasBroken |= sender is NpgsqlConnection { FullState: ConnectionState.Broken };
-    }
-
-    /// <summary>A timer or a task that an attempt starts keeps this object, so it releases the operation when the attempt ends.</summary>
-    private sealed class Scope(Scope? outer)
-    {
-        public Operation? Operation { get; set; }
-
-        public Operation? Innermost => Operation ?? outer?.Innermost;
-    }
 }

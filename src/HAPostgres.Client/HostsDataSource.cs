@@ -145,6 +145,7 @@ public sealed class HostsDataSource : DbDataSource
     )
     {
         int interruptions = 0;
+        bool hasForgotten = false;
         if (!Sources.RestoresBegin && Transaction.Current is not null)
             s_sendsBegin.Value = true;
         while (true)
@@ -156,7 +157,7 @@ public sealed class HostsDataSource : DbDataSource
                     : null;
             try
             {
-                await OpenOnceAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
+                await OpenWatchedAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
                 // An enlisted connection cannot be replaced.
                 if (validates && Transaction.Current is null && _sockets.Of(connection) is { } socket && !Sockets.IsQuiet(socket))
                     await connection.ScalarAsync("SELECT 1", async, cancel).ConfigureAwait(false);
@@ -165,12 +166,19 @@ public sealed class HostsDataSource : DbDataSource
             {
                 await connection.CloseAsync(async).ConfigureAwait(false);
                 cancel.ThrowIfCancellationRequested();
-                interruptions++;
+                (interruptions, hasForgotten) = (interruptions + 1, false);
+                Sources.ForgetHostStates();
+                continue;
+            }
+            catch (NpgsqlException e) when (!hasForgotten && Failures.IsEveryHostSkipped(e))
+            {
+                hasForgotten = true;
                 Sources.ForgetHostStates();
                 continue;
             }
             catch (NpgsqlException e)
             {
+                hasForgotten = false;
                 await connection.CloseAsync(async).ConfigureAwait(false);
                 if (Owns(connection) && _endpoint.MissingSecret(e) is { } missing)
                     throw missing;
@@ -219,19 +227,6 @@ public sealed class HostsDataSource : DbDataSource
         && (async || _endpoint.Configure is null)
         // These connections cannot change their data source, which starts with another host only if it balances the load.
         && ((given is null && Transaction.Current is null) || Sources.Balances(given));
-
-    private async Task OpenOnceAsync(NpgsqlConnection connection, CancellationTokenSource? interrupt, bool async, CancellationToken cancel)
-    {
-        try
-        {
-            await OpenWatchedAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
-        }
-        catch (NpgsqlException e) when (Failures.IsEveryHostSkipped(e))
-        {
-            Sources.ForgetHostStates();
-            await OpenWatchedAsync(connection, interrupt, async, cancel).ConfigureAwait(false);
-        }
-    }
 
     private async Task OpenWatchedAsync(
         NpgsqlConnection connection,

@@ -13,14 +13,14 @@ internal sealed class Retries(TimeSpan maxWait, Log log)
     private static readonly TimeSpan s_failover = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_longestInFailover = TimeSpan.FromMilliseconds(150);
 
-    private readonly Stopwatch _since = new();
+    private long? _firstFailure;
     private TimeSpan _pause = s_shortest;
 
     /// <returns>The delay before the next attempt, or null if the time limit has passed.</returns>
     public TimeSpan? Next(Exception error)
     {
-        _since.Start();
-        if (_since.Elapsed >= maxWait)
+        TimeSpan elapsed = Stopwatch.GetElapsedTime(_firstFailure ??= Stopwatch.GetTimestamp());
+        if (elapsed >= maxWait)
         {
             // An enclosing retry loop must not start the wait again.
             Failures.MarkFinal(error);
@@ -28,7 +28,7 @@ internal sealed class Retries(TimeSpan maxWait, Log log)
         }
         log.Retry(error, isFirst: _pause == s_shortest);
         TimeSpan next = _pause * (0.5 + Random.Shared.NextDouble());
-        TimeSpan longest = _since.Elapsed < s_failover && !Failures.IsOfRunningLeader(error) ? s_longestInFailover : s_longest;
+        TimeSpan longest = elapsed < s_failover && !Failures.IsOfRunningLeader(error) ? s_longestInFailover : s_longest;
         _pause = _pause * 2 < longest ? _pause * 2 : longest;
         return next;
     }
