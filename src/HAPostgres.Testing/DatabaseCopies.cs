@@ -62,7 +62,7 @@ internal sealed class DatabaseCopies(CommandContext context, DevConnections conn
         );
         try
         {
-            await ObjectUpdate.RunAsync(deployment, [], deferred: static key => key.Kind != ItemKey.Database, cancel);
+            await ObjectUpdate.RunAsync(deployment, before: new(), typed: [], deferred: static key => key.Kind != ItemKey.Database, cancel);
         }
         catch (DeployException e)
         {

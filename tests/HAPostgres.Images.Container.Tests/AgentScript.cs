@@ -52,5 +52,5 @@ internal static class AgentScript
     public static string[] Responses(string output) =>
         [.. output.Split('\n').Where(static line => line.StartsWith("{\"version\"", StringComparison.Ordinal))];
 
-    private static string Json(object value) => JsonSerializer.Serialize(value, AgentProtocol.Json);
+    public static string Json(object value) => JsonSerializer.Serialize(value, AgentProtocol.Json);
 }

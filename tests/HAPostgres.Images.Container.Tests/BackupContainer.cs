@@ -54,13 +54,14 @@ internal static class BackupContainer
             "{$goal"', "backup": "'"${3-}"'", "corrupt": '"${CORRUPT:-[]}"', "other_cluster": false, "earlier_version": null}' >/tmp/route
           grep -q '"refusal": null' /tmp/route || { cat /tmp/route; return 1; }
         }
+        no_access='"changes": [], "passwords": {"postgres": "superuser_password"}'
         restore() ( # ID [TYPE [TARGET [LABEL]]]
           route "${@:2}" || exit
           path() { field path "$1" </tmp/route; }
           printf -v route '{%s, "repository": %s, "backup": "%s", "timeline": %s, "newest": "%s", "last_timeline": %s}' \
             "$goal" "$(path number)" "$(path backup)" "$(path timeline)" "$(path newest)" "${LAST_TIMELINE:-$(path last_timeline)}"
           agent restore.data.restore \
-            '{"id": "'"$1"'", "route": '"$route"', "passwords": {"postgres": "superuser_password"}, "earlier_version": null}'
+            '{"id": "'"$1"'", "route": '"$route, ${ACCESS-$no_access}"', "earlier_version": null}'
         )
         repository_job() { PGBACKREST_CONFIG=/etc/repository.conf HAPG_SUPERUSER=postgres agent "$@"; }
         # Jobs can connect after the next start.

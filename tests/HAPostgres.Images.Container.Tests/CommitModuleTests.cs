@@ -130,14 +130,14 @@ public class CommitModuleTests
     }
 
     [LongTheory]
-    [InlineData("", "hapostgres_commit")]
-    [InlineData("""{ "allowCommitCancellation": true }""", "")]
-    public Task Patroni_loads_the_module_unless_the_manifest_allows_cancellation(string patroni, string libraries) =>
+    [InlineData("", "off")]
+    [InlineData("""{ "allowCommitCancellation": true }""", "on")]
+    public Task Patroni_loads_the_module_with_the_setting_of_the_manifest(string patroni, string value) =>
         PatroniContainer.Run(
             $$"""
             image
-            loaded=$(psql -h /run/postgresql -U postgres -XAtc 'SHOW local_preload_libraries') || die "no session"
-            [[ $loaded == '{{libraries}}' ]] || die "local_preload_libraries is '$loaded'"
+            value=$(psql -h /run/postgresql -U postgres -XAtc "SELECT setting FROM pg_settings WHERE name ~ 'allow_cancellation'")
+            [[ $value == {{value}} ]] || die "allow_cancellation is '$value'"
             echo done
             """,
             patroni

@@ -301,13 +301,14 @@ public class DeclaredObjectsTests
                 [],
                 ["app"],
                 sql,
-                new() { [SqlText.PasswordVariable("role_app_password")] = "role_app_password" }
+                new() { [SqlText.PasswordVariable("role_app_password")] = "role_app_password" },
+                new([], [], [], [])
             ),
             edited,
             members: """["/tmp/replica", "/tmp/server"]"""
         );
 
-        Assert.Contains(new DeclaredObjects.Item("database", "app", "extension citext", "", ""), result.Value);
+        Assert.Contains(new DeclaredObjects.Item("database", "app", "extension citext", "", ""), result.Value.Items);
     }
 
     [LongFact]

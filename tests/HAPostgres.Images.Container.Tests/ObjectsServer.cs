@@ -48,38 +48,51 @@ internal sealed class ObjectsServer : IAsyncDisposable
         return AgentScript.Read<T>(await Ask(topology, $"MEMBERS='{members}' {AgentScript.Call(request)}", files: files));
     }
 
-    private Task<AgentResult<DeclaredObjects.Item[]>> RunObjects(ClusterTopology topology, string sql)
-    {
-        string[] roles = [.. topology.Postgres.Roles.Select(static r => r.Name)];
-        string[] databases = [.. topology.Postgres.Databases.Select(static d => d.Name), topology.Postgres.MonitorUser];
-        var passwords = topology.Postgres.Roles.Select(static r => r.PasswordTarget).ToDictionary(SqlText.PasswordVariable);
-        return sql.Length == 0
-            ? Run(new DeclaredObjects.ReadObjects(roles, databases, Standby: false))
-            : Run(new DeclaredObjects.ChangeObjects(roles, databases, sql, passwords), topology);
-    }
-
-    public async Task<DeclaredObjects> Look(ClusterTopology topology, string sql = "") =>
-        new(DeclaredObjects.ByKey((await RunObjects(topology, sql)).Value), Follows: false);
+    public async Task<DeclaredObjects> Look(ClusterTopology topology) =>
+        Found((await Run(new DeclaredObjects.ReadObjects(Roles(topology), Databases(topology), Standby: false))).Value);
 
     /// <returns>What was done.</returns>
     public async Task<IReadOnlyList<ObjectStep>> Deploy(ClusterTopology topology, ClusterTopology? deployed = null)
     {
         ClusterTopology[] earlier = deployed is null ? [] : [deployed];
-        IReadOnlyList<ObjectStep> steps = (await Look(topology)).Steps(topology, earlier);
-        if (steps.Count > 0)
-            Assert.DoesNotContain((await Look(topology, Script(steps))).Steps(topology, earlier), static s => !DatabaseFiles.IsFile(s.Key));
+        DeclaredObjects before = await Look(topology);
+        IReadOnlyList<ObjectStep> steps = before.Steps(topology, earlier);
+        if (steps.Count == 0)
+            return steps;
+        (DeclaredObjects.Item[] items, string[] warnings) = (await Change(topology, before, steps)).Value;
+        Assert.DoesNotContain(Found(items).Steps(topology, earlier), static s => !DatabaseFiles.IsFile(s.Key));
+        Assert.Empty(warnings);
         return steps;
     }
 
     /// <returns>The error of a deployment that is expected to fail.</returns>
-    public async Task<string> TryDeploy(ClusterTopology topology) =>
-        (await RunObjects(topology, Script((await Look(topology)).Steps(topology, [])))).Error;
+    public async Task<string> TryDeploy(ClusterTopology topology)
+    {
+        DeclaredObjects before = await Look(topology);
+        return (await Change(topology, before, before.Steps(topology, []))).Error;
+    }
 
-    private static string Script(IReadOnlyList<ObjectStep> steps)
+    private Task<AgentResult<DeclaredObjects.Changed>> Change(
+        ClusterTopology topology,
+        DeclaredObjects before,
+        IReadOnlyList<ObjectStep> steps
+    )
     {
         ObjectScript script = new(isFirstStart: false);
-        return script.Begin + script.Of(steps);
+        var passwords = topology.Postgres.Roles.Select(static r => r.PasswordTarget).ToDictionary(SqlText.PasswordVariable);
+        var outdated = OutdatedSessions.Of(steps, before.Found);
+        return Run(
+            new DeclaredObjects.ChangeObjects(Roles(topology), Databases(topology), script.Begin + script.Of(steps), passwords, outdated),
+            topology
+        );
     }
+
+    private static DeclaredObjects Found(DeclaredObjects.Item[] items) => new(DeclaredObjects.ByKey(items), Follows: false);
+
+    private static string[] Roles(ClusterTopology topology) => [.. topology.Postgres.Roles.Select(static r => r.Name)];
+
+    private static string[] Databases(ClusterTopology topology) =>
+        [.. topology.Postgres.Databases.Select(static d => d.Name), topology.Postgres.MonitorUser];
 
     /// <returns>What the server objects to; empty where the file ran.</returns>
     public async Task<string> RunFile(ClusterTopology topology, string file, string text)

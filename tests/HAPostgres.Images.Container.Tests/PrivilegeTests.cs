@@ -25,14 +25,12 @@ public class PrivilegeTests
 
         await server.Deploy(after, before);
         // Scripts of extensions can return to the search path of the connection.
-        await server.Look(
-            after,
-            """
+        const string Script = """
             \connect -reuse-previous=on shop
             SET search_path = pg_catalog;
             DO $$ BEGIN ASSERT (SELECT reset_val FROM pg_settings WHERE name = 'search_path') = 'public'; END $$;
-            """
-        );
+            """;
+        Assert.Equal("", (await server.Run(new DeclaredObjects.ChangeObjects([], [], Script, [], new([], [], [], [])))).Error);
         Assert.Equal("", await server.RunFile(after, "tables.sql", "CREATE TABLE orders (); RESET ROLE; RESET SESSION AUTHORIZATION;"));
         string file = (await server.QueryAs("app", "shop", "SELECT pg_catalog.pg_relation_filepath('orders')")).Trim();
         // This setting locks the owner out too, so it is not among the traps.

@@ -6,10 +6,13 @@ namespace HAPostgres.Images.Tests;
 
 public class ReplayProgramTests
 {
-    private static readonly string[] s_modules = ["replay_servers", "test_work", "test_switchover"];
+    private static readonly string[] s_modules = ["replay_servers", "test_work", "test_switchover", "test_sessions"];
 
     [LongTheory]
     [InlineData("test_work", 17)]
+    [InlineData("test_sessions", 17)]
+    [InlineData("test_sessions", 15)]
+    [InlineData("test_sessions", 18)]
     [InlineData("test_switchover.Conflicts", 17)]
     [InlineData("test_switchover.Delays", 17)]
     [InlineData("test_work test_switchover.Conflicts", 15)]

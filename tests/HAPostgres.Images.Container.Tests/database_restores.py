@@ -70,8 +70,8 @@ def recover(database='shop', kind='', target='', backup='', reserve=0, id=None):
     return job('recovery.recover', id=id or str(uuid.uuid4()), database=database, route=route, reserve=reserve, **files)
 
 
-def load(reserve=0):
-    copy = job('loading.load', reserve=reserve)
+def load(reserve=0, revocations=()):
+    copy = job('loading.load', reserve=reserve, database='shop', revocations=revocations)
     assert not copy['unwatched'], copy['unwatched']
     return copy
 

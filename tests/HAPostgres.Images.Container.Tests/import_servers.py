@@ -125,8 +125,8 @@ class Server:
         (self.data / 'postgresql.auto.conf').write_text('')
         self.control('restart', '-m', 'fast')
         self.sql('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots', database='postgres')
-        self.sql('DROP DATABASE IF EXISTS shop', 'DROP ROLE IF EXISTS shop, mover, report, "Report readers"', database='postgres')
-        self.sql(*statements, database='postgres')
+        roles = self.sql("SELECT format('DROP ROLE %I', rolname) FROM pg_roles WHERE oid >= 16384", database='postgres')
+        self.sql('DROP DATABASE IF EXISTS shop', *roles, *statements, database='postgres')
 
 
 SOURCE, CLUSTER = Server('127.0.0.3', 5433, os.environ.get('SOURCE_BIN', '')), Server('127.0.0.2', 5432)
@@ -211,15 +211,19 @@ class ImportCase(unittest.TestCase):
         CLUSTER.sql('DROP DATABASE restored')
         return rows
 
-    def environment(self, job, **changes):
+    def environment(self, job, arguments=(), **changes):
         (SECRETS / 'import').write_text(json.dumps(self.credentials))
         settings = {'allow_unencrypted': False, 'parameters': {}, 'database_parameters': {}, **self.settings, **changes}
-        request = {'version': 1, 'job': f'importer.jobs.{job}', 'cluster': {}, 'arguments': {'settings': settings}}
+        request = {'version': 1, 'job': f'importer.jobs.{job}', 'cluster': {}, 'arguments': dict(arguments, settings=settings)}
         # Release aade93c3 reads the second variable.
         return {**os.environ, 'HAPG_REQUEST_0': json.dumps(request), 'HAPG_IMPORT': json.dumps(self.settings)}
 
-    def examine(self, program=('-c', AGENT), **changes):
-        return json.loads(run('python3', *program, env=self.environment('examine', **changes)))['result']
+    def examine(self, program=('-c', AGENT), grants=(), **changes):
+        declared = {'changes': [{'database': 'shop', 'sql': grant} for grant in grants]}
+        return json.loads(run('python3', *program, env=self.environment('examine', declared, **changes)))['result']
+
+    def compare(self):
+        return json.loads(run('python3', '-c', AGENT, env=self.environment('compare')))['result']
 
     def writer(self):
         writer = Writer()

@@ -1,10 +1,22 @@
 """No code runs with more privileges than its owner has, and a database whose code needs no more than that is restored completely."""
 import re
 
-from database_restores import RestoreCase, admin, back_up, differences, dump, load, publish, recover, restore, server_log, sql
+from database_restores import RestoreCase, admin, back_up, differences, dump, load, now, publish, recover, restore, server_log, sql
 
 
 class Privileges(RestoreCase):
+    def test_access_that_was_revoked_after_the_target_does_not_return(self):
+        sql('CREATE TABLE t AS SELECT 1; GRANT SELECT ON t TO clerk, "Report readers"; GRANT CONNECT ON DATABASE shop TO clerk')
+        back_up()
+        target = now()
+        sql('REVOKE CONNECT ON DATABASE shop FROM PUBLIC, clerk')
+        recover(kind='time', target=target)
+        publish(copy := load(revocations=[{'database': 'shop', 'sql': 'REVOKE SELECT ON public.t FROM clerk'}]))
+        self.assert_differences(differences(copy), 'warning: database shop lacks the privileges that have been revoked')
+        self.assertEqual('f|f|t|t', sql("""
+            SELECT has_database_privilege('clerk', 'restored', 'CONNECT'), has_table_privilege('clerk', 't', 'SELECT'),
+                has_database_privilege('shop', 'restored', 'CONNECT'), has_table_privilege('Report readers', 't', 'SELECT')""", 'restored'))
+
     def test_an_object_that_would_lend_its_privileges_is_omitted_and_listed(self):
         sql(r'\i /tests/database-callers.sql')
         sql(r'\i /tests/database-indirect-callers.sql')

@@ -133,7 +133,8 @@ class Recoveries(RestoreCase):
             ALTER TABLE t ADD CHECK (slow())""", user='shop')
         recovered = recover(id='same')
         admin('CREATE ROLE slow')
-        with subprocess.Popen(command('loading.load', reserve=0), start_new_session=True, stderr=subprocess.DEVNULL) as process:
+        loading = command('loading.load', reserve=0, database='shop', revocations=[])
+        with subprocess.Popen(loading, start_new_session=True, stderr=subprocess.DEVNULL) as process:
             until(lambda: admin("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))
             lock = (WORKSPACE / 'data/postmaster.pid').read_text().splitlines()
             shown = run('psql', '-XAt', '-h', lock[4], '-c', """

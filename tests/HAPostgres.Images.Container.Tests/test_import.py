@@ -86,7 +86,7 @@ class Imports(ImportCase):
 
         before = SOURCE.dump()
         found = self.examine()
-        self.assertEqual([], found['obstacles'] + found['offline'])
+        self.assertEqual(([], {}), (found['obstacles'] + found['offline'], found['differences']))
         self.assertRegex(' '.join(found['notes']), 'secrets directory for: shop.*new OIDs.*"cache".*IDENTITY FULL: .*"keyless"')
         self.assertEqual(before, SOURCE.dump())
         self.assertRegex(obstacles(user='shop'), 'password authentication failed.*HAPOSTGRES_IMPORT_PASSWORD')
@@ -96,9 +96,9 @@ class Imports(ImportCase):
         self.assertIn('encoding of shop is UTF8', obstacles(databases=[{**self.database, 'encoding': 'LATIN1'}]))
         SOURCE.sql("UPDATE pg_extension SET extname = 'absent' WHERE extname = 'ltree'", 'CREATE TABLE private ()')
         self.assertRegex(obstacles(user='mover'), 'lacks extensions of shop: absent.*cannot read all data of shop: public.private')
-        SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', 'ALTER ROLE mover SET search_path = other')
+        SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES')
         found = str(self.examine(user='mover', superuser='shop', members=[]))
-        self.assertRegex(found, 'search_path = .?.other.*run with superuser rights.*public.indirect.*subscribers: everything')
+        self.assertRegex(found, 'run with superuser rights.*public.indirect.*subscribers: everything')
         SOURCE.sql('ALTER ROLE mover CONNECTION LIMIT 6 NOREPLICATION')
         self.assertRegex(str(self.examine(user='mover')), "needs 7 connections.*'offline': .*rejects replication connections")
         CLUSTER.sql("""
@@ -185,7 +185,7 @@ class Variants(ImportCase):
         SOURCE.sql("ALTER ROLE shop PASSWORD 'changed'")
         self.request('roles', 'promote', 'finish')
         self.assertEqual(original, CLUSTER.sql(verifier))
-        self.assertEqual(['postgres'], CLUSTER.sql('SELECT rolname FROM pg_roles WHERE rolbypassrls'))
+        self.assertEqual(['postgres'], CLUSTER.sql('SELECT rolname FROM pg_roles WHERE rolbypassrls AND rolcanlogin'))
         self.assertEqual(['report'], CLUSTER.sql('SELECT member::regrole FROM pg_auth_members WHERE member >= 16384'))
         query = 'SELECT ARRAY[ascii(body), length(lo_get(7)), (SELECT count(*) FROM "b*g"), (TABLE bug)] FROM bag WHERE id = 1'
         self.assertEqual([[254, 16 << 20, 20000, 1]], CLUSTER.sql(query, database='legacy'))

@@ -50,14 +50,16 @@ class Values(Case):
         with CLUSTER.opened():
             self.assertEqual(SOURCE.sql(STRUCTURE), CLUSTER.sql(STRUCTURE))
 
-    def test_the_cutover_warns_about_an_index_with_another_operator(self):
+    def test_an_index_with_another_operator_is_a_difference(self):
         SOURCE.sql("""
             CREATE EXTENSION citext; CREATE TABLE users (id int PRIMARY KEY, email citext);
             CREATE UNIQUE INDEX ON users (nullif(email, ''));
             INSERT INTO users SELECT n, repeat(md5(n::text), 20) FROM generate_series(1, 30000) n""")
-        status = self.request('start', 'promote')
-        self.assertEqual('promoted', status['phase'])
-        self.assertRegex(*status['notices'], r'index public.users_nullif_idx differs in .*operators \(original: public.=')
+        predicted = self.examine()['differences']
+        self.assertRegex(predicted['definition:shop:index-public.users_nullif_idx'], r'differs in .*operators \(original: public.=')
+        self.request('start')
+        self.assertEqual(predicted, self.compare())
+        self.request('promote')
         self.assert_same_rows()
 
     def test_indexes_and_generated_columns_use_the_settings_of_the_source(self):
@@ -84,8 +86,8 @@ class Values(Case):
         self.settings['user'] = 'mover'
         found = self.examine(parameters={'timezone': 'UTC'})
         self.assertRegex(found['obstacles'][0], "overrides TimeZone = 'Europe/Berlin'.*events_moment_idx")
-        self.assertIn('differ from their expressions: public.events.day.', str(found['notes']))
         self.settings['database_parameters'] = {'shop': {'timezone': 'europe/berlin'}}
+        self.assertIn('differ from their expressions: public.events.day.', self.examine()['differences']['generated:shop'])
         expected = self.restored()
         self.assertRegex(self.request('start', 'promote')['notices'][0], 'Generated columns.*"events"')
         self.assertEqual(expected, CLUSTER.rows())

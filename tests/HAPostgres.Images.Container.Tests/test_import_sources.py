@@ -34,12 +34,12 @@ class Sources(ImportCase):
             CREATE MATERIALIZED VIEW share AS SELECT 0 / count(*) FROM partner""")
         found = self.examine()
         self.assertRegex(' '.join(found['obstacles']), 'trial restore.*IMMUTABLE.*plain_name.*partner_name_check.*parent_fkey.*one_name')
-        self.assertRegex(str(found['notes']), r'Transaction IDs.*outbox.classic, public.outbox.modern, public.stamp\(\)')
         self.assertNotIn('could not be checked', str(found))
         SOURCE.sql("""
             DELETE FROM partner WHERE id = 2; DROP INDEX plain_name;
             CREATE FUNCTION plain(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT public.unaccent($1)';
             CREATE INDEX ON partner (plain(name))""", user='shop')
+        self.assertRegex(self.examine()['differences']['transaction-ids:shop'], r'outbox.classic, public.outbox.modern, public.stamp\(\)')
         self.request('start', 'promote')
         self.assert_same_rows()
 
@@ -73,7 +73,9 @@ class Sources(ImportCase):
         rules = (SOURCE.data / 'pg_hba.conf').read_text()
         (hba := Path('/tmp/hba')).write_text(f'host all shop all reject\n{rules}')
         self.configure(SOURCE, ssl_cert_file='/tmp/old.crt', ssl_key_file='/tmp/old.key', hba_file=hba)
-        self.assertRegex(self.examine()['notes'][-1], r'cannot use the poolers.*: shop in shop \(pg_hba.conf rejects')
+        found = self.examine()
+        self.assertRegex(found['notes'][-1], r'cannot use the poolers.*: shop in shop \(pg_hba.conf rejects')
+        self.assertRegex(found['differences']['logins:shop'], 'the source rejects these logins.*shop in shop')
         self.assertRegex(self.request('start')['relayProblem'], 'shop cannot log in to shop: pg_hba.conf rejects')
         hba.write_text(rules)
         SOURCE.control('restart')

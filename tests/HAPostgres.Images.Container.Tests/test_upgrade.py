@@ -32,6 +32,10 @@ SERVER = sql.Connector(host='/tmp', user='postgres', options=sql.options(17))
 PROGRAMS = HOME / 'programs'
 ODD_NAME = "a 'b' c=d"
 OUTDATED = 'SELECT name FROM pg_available_extensions WHERE installed_version <> default_version'
+ACCESS = """
+    SELECT datname, has_database_privilege('tenant', d.oid, 'CONNECT'), has_schema_privilege('tenant', 'public', 'USAGE'),
+        has_function_privilege('tenant', 'pg_sleep(float8)', 'EXECUTE'), relacl::text, relrowsecurity, pg_get_expr(polqual, polrelid)
+    FROM pg_database d, pg_policy JOIN pg_class c ON c.oid = polrelid ORDER BY 1"""
 
 
 def setUpModule():
@@ -265,6 +269,11 @@ class Members(unittest.TestCase):
         create('--wal-segsize=1')
         execute("CREATE TABLE t (id serial PRIMARY KEY, value text); INSERT INTO t (value) VALUES ('old')")
         execute('CREATE UNLOGGED TABLE cache AS SELECT 1', "SELECT lo_from_bytea(1, 'large')")
+        execute('CREATE ROLE tenant; GRANT SELECT ON t TO tenant')
+        execute('ALTER TABLE t ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON t USING (id = 0)')
+        execute('REVOKE USAGE ON SCHEMA public FROM PUBLIC', 'REVOKE EXECUTE ON FUNCTION pg_sleep FROM PUBLIC', 'CREATE DATABASE open')
+        execute('REVOKE ALL ON DATABASE postgres, template1 FROM PUBLIC')
+        cls.access = execute(ACCESS)
         cls.table = execute("SELECT pg_relation_filepath('t')")[0][0]
         run('pg_basebackup', '-h', '/tmp', '-D', HOME / 'replica', '-R', '-c', 'fast', '--no-sync', '-C', '-S', 'b')
         start(HOME / 'replica', 5433)
@@ -302,6 +311,7 @@ class Members(unittest.TestCase):
         start()
         try:
             rows = execute("SELECT value, encode(lo_get(1), 'escape'), system_identifier::text FROM t, pg_control_system()")
+            self.assertEqual(self.access, execute(ACCESS))
         finally:
             stop()
         self.assertEqual([('new', 'large', upgraded)], [(*row[:2], row[2] != self.stopped['system_id']) for row in rows])

@@ -86,6 +86,7 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
             && primary.WrongPasswords.SequenceEqual(wrong.Keys)
         );
         await ReturnsAsync(new MemberWork.Request(), static r => r.Values.Values.Count(static w => !w.ReplayPaused) == 3);
+        await ReturnsAsync(new LeaderLosses.Request(leader), static r => r is { ClosedDatabases: [], Slots: [] });
         await ReturnsAsync(new MemberActivity.Request(), r =>
             r.Values.Count == 3 && r.Values.All(m => m.Value.Primary == (m.Key == leader) && m.Value.Queues is [])
         );

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
@@ -23,7 +24,7 @@ internal sealed partial class InMemoryCluster : IDisposable
         Swarm.RunJob = Answer;
         Upgrade = new InMemoryUpgrade(this, clock);
         Import = new InMemoryImport(Swarm, () => _topology!);
-        Catalog = new InMemoryCatalog(() => _topology!, Import);
+        Catalog = new InMemoryCatalog(() => _topology!, Bootstrapped, Import);
         Raft = new InMemoryRaft((member, code) => Swarm.Exit($"{_topology!.Name}_{member}", (int)code));
         Record = new InMemoryRecord(clock, Raft, () => _topology!, m => Upgrade.Waits(m) ? null : TaskOf(m));
         Swarm.BeforeList = SettleEtcd;
@@ -154,8 +155,25 @@ internal sealed partial class InMemoryCluster : IDisposable
         [
             .. MemberServices
                 .Of(_topology!, Swarm.Services.Where(static s => s.Spec!.Labels?.ContainsKey(StackLabels.SwarmJob) != true))
-                .Where(m => m.Kind == kind),
+                .Where(m => m.Kind == kind && m.Service.Spec!.Name == $"{_topology!.Name}_{m.Name}"),
         ];
+
+    /// <summary>The topology with the roles and databases that the members' bootstrap script creates.</summary>
+    private ClusterTopology Bootstrapped()
+    {
+        var scripts =
+            from member in Members(MemberKind.Patroni)
+            from mount in member.Service.Spec!.TaskTemplate!.ContainerSpec!.Configs ?? []
+            where mount.File!.Name == "/etc/hapostgres/post-bootstrap.sql"
+            join config in Swarm.Objects.ListConfigs() on mount.ConfigName equals config.Spec!.Name
+            select Encoding.UTF8.GetString([.. config.Spec!.Data!]);
+        return scripts.All(static s => s.Contains("HAPG_ROLE_", StringComparison.Ordinal))
+            ? _topology!
+            : _topology! with
+            {
+                Postgres = _topology.Postgres with { Roles = default, Databases = default },
+            };
+    }
 
     private void SettleEtcd()
     {

@@ -29,6 +29,10 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
 
     public string[] Obstacles { get; set; } = [];
 
+    public Dictionary<string, string> Differences { get; } = [];
+
+    public string[] Notices { get; set; } = [];
+
     public long FreeBytes { get; set; } = 50L << 30;
 
     /// <summary>Selects the requests that receive no response.</summary>
@@ -55,6 +59,7 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
                     topology().ImportFrom!.Databases.ToDictionary(static d => d.Name, static _ => "12 tables"),
                     ["A publication is created at the source."],
                     Obstacles,
+                    Differences,
                     Online ? [] : ["wal_level is replica."]
                 )
             );
@@ -96,6 +101,7 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
                 PauseSeconds = 0.25,
                 Failure = Phase == "failed" ? CopyFailure : null,
                 Problem = Problem,
+                Notices = Notices,
             }
         );
     }

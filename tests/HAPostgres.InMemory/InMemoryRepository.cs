@@ -93,7 +93,7 @@ internal sealed class InMemoryRepository(InMemorySwarm swarm)
         Note(job);
         return job.Request switch
         {
-            Recovery.RestoreData => JobAnswer.Of(new Recovery.Recovered("2026-11-30 10:41:58+00", 3, null)),
+            Recovery.RestoreData => JobAnswer.Of(new Recovery.Recovered("2026-11-30 10:41:58+00", 3, null, [])),
             RestorePointWriter.Create => JobAnswer.Of(new RestorePointWriter.Point("0/6000128", "2026-11-30 10:41:58.123")),
             MemberData.Discard => JobAnswer.Of(Array.Empty<string>()),
             _ => JobAnswer.Done,

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.InMemory;
 
@@ -22,6 +23,11 @@ internal sealed class InMemoryWork
 
     /// <summary>Members that run, but reject the login.</summary>
     public HashSet<string> Unreadable { get; } = [];
+
+    public LeaderLosses.Found Losses { get; set; } = new([], [], []);
+
+    public JobAnswer ReadLosses(string leader) =>
+        Unreadable.Contains(leader) ? JobAnswer.Failure("sorry, too many clients already") : JobAnswer.Of(Losses);
 
     /// <summary>Starts a session of the role report in the database shop.</summary>
     public void Start(string member, WorkKind kind = WorkKind.Transaction, long seconds = 125) =>

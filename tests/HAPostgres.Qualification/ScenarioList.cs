@@ -76,6 +76,7 @@ internal static class ScenarioList
                 new OldImagesDeleted(),
                 new ApplicationFaults(),
                 new PoolsAdded(),
+                new AccessRemoved(),
                 new EtcdOverlayCut(),
                 new EngineRestartAfterEtcdTasksReplaced(),
                 new TaskWithoutName(),

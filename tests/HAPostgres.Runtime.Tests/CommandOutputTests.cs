@@ -53,9 +53,9 @@ public class CommandOutputTests
 
             await RunAsync(cluster, Restore, output);
 
-            Assert.Matches("(?s)20261130-100000F.*2 of 10: stop.*4 of 10: restore patroni-a", printed["restore"]);
-            Assert.DoesNotContain("of 10: rename", printed["restore"], StringComparison.Ordinal);
-            Assert.Contains("of 10: rename", printed["aside"], StringComparison.Ordinal);
+            Assert.Matches("(?s)20261130-100000F.*3 of 11: stop.*5 of 11: restore patroni-a", printed["restore"]);
+            Assert.DoesNotContain("of 11: rename", printed["restore"], StringComparison.Ordinal);
+            Assert.Contains("of 11: rename", printed["aside"], StringComparison.Ordinal);
         });
 
     [Theory]

@@ -128,7 +128,7 @@ public class HostSizeTests
         VirtualTime.Run(static async clock =>
         {
             // The simulated cluster has the sizes that release 0.4 deployed for this manifest.
-            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Read("updated.hapg.json"), "a", "b", "c", "d");
+            using InMemoryCluster cluster = await OnLargeNodesAsync(clock, Read("updated.hapg.json"));
             ClusterTopology stored = TopologyJson.Read(Read("topology.json"), Compile(cluster.Manifest));
             AssertSameSizes(stored, Compile(cluster.Manifest));
 
@@ -187,11 +187,22 @@ public class HostSizeTests
             Assert.Contains("plan: no changes", await cluster.PlanTextAsync(cluster.Manifest), StringComparison.Ordinal);
         });
 
+    private static async Task<InMemoryCluster> OnLargeNodesAsync(TimeProvider clock, string manifest)
+    {
+        InMemoryCluster cluster = new(clock, "a", "b", "c", "d");
+        foreach (var node in cluster.Swarm.Nodes)
+            node.Description!.Resources = new() { MemoryBytes = 32L << 30, NanoCPUs = 16_000_000_000 };
+        await cluster.SetupAsync(manifest);
+        await cluster.DeployAsync(manifest);
+        cluster.Settle();
+        return cluster;
+    }
+
     /// <summary>Three large hosts and a small backup host. The services run with the sizes of the small one.</summary>
     private static async Task<InMemoryCluster> WithPreviousSizesAsync(TimeProvider clock)
     {
         const string Small = """ "memory": "8GB", "cpus": 2, "disk": "100GB" """;
-        InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Sized(Small), "a", "b", "c", "d");
+        InMemoryCluster cluster = await OnLargeNodesAsync(clock, Sized(Small));
         cluster.Open(Sized(""" "memory": "32GB", "cpus": 16, "disk": "500GB" """)).Dispose();
         return cluster;
 

@@ -208,7 +208,7 @@ public class ImportFailureTests
             await cluster.RefusesAsync("deploy", "cannot be removed from a database during its import");
             await Assert.ThrowsAsync<DeployException>(() => ObjectUpdate.PendingAsync(after, [before.Topology], CancellationToken.None));
             await cluster.RunAsync(Finish);
-            Assert.Empty(await ObjectUpdate.PendingAsync(after, [before.Topology], CancellationToken.None));
+            Assert.Empty((await ObjectUpdate.PendingAsync(after, [before.Topology], CancellationToken.None)).Summary);
         });
 
     [Fact]

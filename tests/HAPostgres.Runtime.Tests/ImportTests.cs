@@ -182,7 +182,7 @@ public class ImportTests
 
             cluster.Import.Faults.Clear();
             await cluster.SaysAsync("promote --confirm orders", "orders accepts writes");
-            Assert.Equal("start freeze roles thaw freeze roles verify promote", string.Join(' ', cluster.Import.Done));
+            Assert.Equal("start roles freeze roles thaw roles freeze roles verify promote", string.Join(' ', cluster.Import.Done));
         });
 
     [Fact]

@@ -72,7 +72,7 @@ public class InterruptedWorkTests
             cluster.Patroni.Work.Unreadable.Add("patroni-a");
             if (jobFails)
                 cluster.Refuse("work");
-            CommandAnswer answer = await RunAsync(cluster, "switchover --yes");
+            CommandAnswer answer = await RunAsync(cluster, "switchover --yes --confirm orders");
             Assert.Single(Regex.Matches(answer.Said, $"the work on {members} is unknown: ."));
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
         });

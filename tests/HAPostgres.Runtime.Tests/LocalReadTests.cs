@@ -100,7 +100,7 @@ public class LocalReadTests
             static async (_, context, exec) =>
             {
                 await PatroniApi.AskAnyAsync(context, "PATCH", "/config", "{}", CancellationToken.None);
-                await DeclaredObjects.ChangeAsync(context, "SELECT 1;", [], CancellationToken.None);
+                await DeclaredObjects.ChangeAsync(context, "SELECT 1;", [], new([], [], [], []), CancellationToken.None);
                 Assert.Empty(exec.Containers);
             }
         );

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary><c>restart --poolers</c>, and when <c>deploy</c> names it.</summary>
+/// <summary><c>restart --poolers</c>, and the deployments that need it.</summary>
 public class PoolerRestartTests
 {
     [Fact]
@@ -41,18 +41,20 @@ public class PoolerRestartTests
     [Theory]
     [InlineData("transaction", """{ "name": "app", "sqlFiles": ["a.sql"] }""", true)]
     [InlineData("session", """{ "name": "app", "sqlFiles": ["a.sql"] }""", false)]
-    [InlineData("session", """{ "name": "app", "settings": { "search_path": "sales" } }""", true)]
+    [InlineData("session", """{ "name": "app", "settings": { "search_path": "sales" } }""", false)]
     [InlineData("transaction", """ "app", { "name": "later", "sqlFiles": ["a.sql"] }""", false)]
     [InlineData("transaction", """{ "name": "app", "schemas": ["sales"] }""", false)]
-    public void Deploy_names_it_where_open_connections_are_out_of_date(string mode, string databases, bool named) =>
+    public void Deploy_restarts_the_poolers_if_their_prepared_statements_may_be_outdated(string mode, string databases, bool restarts) =>
         VirtualTime.Run(async clock =>
         {
             string common = $$""" "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{mode}}" } """;
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, $$"""{ {{common}} }""");
             await cluster.SetupAsync($$"""{ {{common}}, "postgres": { "databases": [{{databases}}] } }""");
+            string[] before = [.. cluster.Swarm.RunningTasks("orders_pgbouncer")];
 
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
-            Assert.Equal(named, answer.Said.Contains("'restart --poolers'", StringComparison.Ordinal));
+            Assert.Equal(restarts ? 3 : 0, cluster.Swarm.RunningTasks("orders_pgbouncer").Except(before).Count());
+            Assert.DoesNotContain("'restart --poolers'", answer.Said, StringComparison.Ordinal);
         });
 }

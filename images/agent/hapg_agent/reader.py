@@ -12,12 +12,12 @@ from hapg_agent.host import usage
 from hapg_agent.importer import client
 from hapg_agent.patroni import api, election
 from hapg_agent.pgbouncer import control
-from hapg_agent.postgres import access, activity, facts, objects, replication, settings, work
+from hapg_agent.postgres import access, activity, facts, losses, objects, replication, settings, work
 
 # These imports determine which modules hapg sends.
 __all__ = [
-    'access', 'activity', 'api', 'catalog', 'client', 'control', 'election', 'facts', 'health', 'live', 'membership', 'objects',
-    'replication', 'settings', 'usage', 'work',
+    'access', 'activity', 'api', 'catalog', 'client', 'control', 'election', 'facts', 'health', 'live', 'losses', 'membership',
+    'objects', 'replication', 'settings', 'usage', 'work',
 ]
 
 

@@ -28,6 +28,7 @@
 #include "tcop/utility.h"
 #include "utils/guc.h"
 
+#include "new_database.h"
 #include "oom_score.h"
 
 PG_MODULE_MAGIC;
@@ -37,6 +38,7 @@ void _PG_init(void);
 static ProcessUtility_hook_type next_process_utility;
 static emit_log_hook_type next_emit_log;
 static struct sigaction server_handler;
+static bool allow_cancellation;
 static bool holding;
 static volatile sig_atomic_t cancel_requested;
 
@@ -49,7 +51,7 @@ static void hold_cancels(void)
 {
     struct sigaction action = {.sa_handler = note_cancel, .sa_flags = SA_RESTART};
 
-    if (holding || synchronous_commit <= SYNCHRONOUS_COMMIT_LOCAL_FLUSH)
+    if (holding || allow_cancellation || synchronous_commit <= SYNCHRONOUS_COMMIT_LOCAL_FLUSH)
         return;
     cancel_requested = false;
     sigemptyset(&action.sa_mask);
@@ -106,6 +108,9 @@ static void on_transaction_event(XactEvent event, void *argument)
 static void process_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
                             ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver, QueryCompletion *completion)
 {
+    /* COMMIT and ROLLBACK can free the statement, so it must not be read after it has run. */
+    char *new_database = IsA(planned->utilityStmt, CreatedbStmt) ? castNode(CreatedbStmt, planned->utilityStmt)->dbname : NULL;
+
     if (IsA(planned->utilityStmt, TransactionStmt))
     {
         TransactionStmtKind kind = castNode(TransactionStmt, planned->utilityStmt)->kind;
@@ -116,6 +121,8 @@ static void process_utility(PlannedStmt *planned, const char *text, bool read_on
     }
     (next_process_utility ? next_process_utility : standard_ProcessUtility)(planned, text, read_only_tree, context, parameters,
                                                                             environment, receiver, completion);
+    if (new_database != NULL)
+        close_new_database(new_database);
 }
 
 /* The cancellation can precede every hook for statements. In a message with several statements, the error skips the others. */
@@ -140,6 +147,8 @@ void _PG_init(void)
 
     DefineCustomBoolVariable("hapostgres_commit.waits", "Shows whether commits wait for a synchronous standby.", NULL, &unused, false,
                              PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, show_waits);
+    DefineCustomBoolVariable("hapostgres_commit.allow_cancellation", "Lets a cancel request end the wait for a synchronous standby.", NULL,
+                             &allow_cancellation, false, PGC_SIGHUP, GUC_NOT_IN_SAMPLE, NULL, NULL, NULL);
     RegisterXactCallback(on_transaction_event, NULL);
     next_process_utility = ProcessUtility_hook;
     ProcessUtility_hook = process_utility;

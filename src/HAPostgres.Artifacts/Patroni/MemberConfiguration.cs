@@ -133,8 +133,8 @@ internal static class MemberConfiguration
         YamlMap parameters = new() { ["unix_socket_directories"] = "/run/postgresql" };
         if (topology.Postgres.FindParameter(CommitModule.Parameter) is { } configured)
             parameters[CommitModule.Parameter] = configured.Value;
-        else if (topology.Patroni.AllowCommitCancellation)
-            parameters[CommitModule.Parameter] = "";
+        if (topology.Patroni.AllowCommitCancellation)
+            parameters[$"{CommitModule.Library}.allow_cancellation"] = "on";
         return parameters;
     }
 

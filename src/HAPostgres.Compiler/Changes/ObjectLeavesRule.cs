@@ -20,7 +20,7 @@ internal sealed class ObjectLeavesRule : ChangeRule
             .Except(now)
             .OrderBy(static n => n, StringComparer.Ordinal)
             .Select<string, Violation>(n =>
-                $"the {kind} {n} was removed from the manifest but still exists in PostgreSQL. If it is no longer needed, drop "
-                + "it with 'deploy --drop'"
+                $"the {kind} {n} was removed from the manifest{(kind == "role" ? ", so it loses its access," : "")} but still exists in "
+                + "PostgreSQL. If it is no longer needed, drop it with 'deploy --drop'"
             );
 }

@@ -34,6 +34,13 @@ internal sealed class ImportSettings
 
     [Setting("The databases to import. Each entry is a name from postgres.databases, or an object.", Required = true)]
     public List<ImportedDatabaseSettings> Databases { get; set; } = [];
+
+    [Setting(
+        "The differences from the source that the import may cause without a typed confirmation, by the IDs that `hapg plan` shows.",
+        Pattern = "[a-z][a-z-]*:[A-Za-z0-9_.:-]+",
+        PatternText = "an ID such as \"locale:shop\""
+    )]
+    public List<string> AcceptedDifferences { get; set; } = [];
 }
 
 [Shorthand(nameof(Name))]

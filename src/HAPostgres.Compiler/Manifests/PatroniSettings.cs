@@ -84,6 +84,18 @@ internal sealed class PatroniSettings
     )]
     public bool AllowCommitCancellation { get; set; }
 
+    [Setting(
+        "Whether a planned leader change may empty unlogged tables and reset unlogged sequences without a typed confirmation.",
+        Default = "false"
+    )]
+    public bool AllowLossOfUnloggedRows { get; set; }
+
+    [Setting(
+        "Whether a planned leader change may lose replication slots that are not in patroni.slots without a typed confirmation.",
+        Default = "false"
+    )]
+    public bool AllowLossOfUndeclaredSlots { get; set; }
+
     [Setting("How many replicas a commit waits for.", Default = "1", Min = "1", Max = "100")]
     public int SynchronousNodeCount { get; set; }
 

@@ -10,8 +10,11 @@ internal sealed record ItemKey(string Kind, string Name, string What, string Det
 
     public const string Database = "database";
 
-    /// <summary>The role or database itself.</summary>
-    public ItemKey Whole => new(Kind, Name, "");
+    /// <summary>The login, the password and the memberships of a role that the manifest no longer declares.</summary>
+    public const string Access = "access";
+
+    /// <summary>The role or database itself. It is not public, so that it is not serialized.</summary>
+    internal ItemKey Whole => new(Kind, Name, "");
 }
 
 /// <summary>One thing that the manifest says of a role or a database, in the words of the catalogue.</summary>

@@ -99,12 +99,24 @@ internal static class DeclaredItems
     private static IEnumerable<DeclaredItem> Memberships(RoleTopology role) =>
         role.MemberOf.Select(g => new DeclaredItem(new(ItemKey.Role, role.Name, "memberOf", g), g, $"GRANT {Name(g)} TO {Name(role.Name)};")
         {
-            // Since PostgreSQL 16, each grantor's grant is separate. Grants with the admin option go last: others may depend on them.
-            Unset = $"""
-                SELECT format('REVOKE %s FROM %s GRANTED BY %I', roleid::regrole, member::regrole, pg_get_userbyid(grantor))
-                FROM pg_auth_members WHERE roleid = {RoleId(g)} AND member = {RoleId(role.Name)} ORDER BY admin_option \gexec
-                """,
+            Unset = RevokeMemberships($"roleid = {RoleId(g)} AND member = {RoleId(role.Name)}"),
         });
+
+    /// <summary>What a role loses when it leaves the manifest. It keeps its objects and its privileges on them.</summary>
+    public static DeclaredItem AccessOf(string role) =>
+        new(new(ItemKey.Role, role, ItemKey.Access), "", "")
+        {
+            Unset =
+                RevokeMemberships($"member = {RoleId(role)}", " CASCADE")
+                + $"\nALTER ROLE {Name(role)} NOLOGIN PASSWORD NULL NOCREATEDB NOCREATEROLE NOREPLICATION;",
+        };
+
+    /// <summary>Since PostgreSQL 16, each grantor's grant is separate. Grants with the admin option go last: others may depend on them.</summary>
+    private static string RevokeMemberships(string condition, string behavior = "") =>
+        $"""
+            SELECT format('REVOKE %s FROM %s GRANTED BY %I{behavior}', roleid::regrole, member::regrole, pg_get_userbyid(grantor))
+            FROM pg_auth_members WHERE {condition} ORDER BY admin_option \gexec
+            """;
 
     private static IEnumerable<DeclaredItem> OfDatabase(DatabaseTopology database)
     {

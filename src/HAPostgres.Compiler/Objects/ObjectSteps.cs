@@ -11,20 +11,28 @@ internal static class ObjectSteps
         ClusterTopology wanted,
         IEnumerable<ClusterTopology> deployed,
         IReadOnlyDictionary<ItemKey, string> found
-    )
-    {
-        DeclaredItem[] items = [.. DeclaredItems.Of(wanted)];
-        HashSet<ItemKey> keys = [.. items.Select(static i => i.Key)];
-        return
+    ) =>
         [
-            .. deployed
-                .SelectMany(DeclaredItems.Of)
-                .GroupBy(static i => i.Key)
-                .Select(static g => g.First())
-                .Where(i => i.Unset is not null && !keys.Contains(i.Key) && keys.Contains(i.Key.Whole) && found.ContainsKey(i.Key))
+            .. Removed(wanted, deployed)
+                .Where(i => found.ContainsKey(i.Key))
                 .Select(i => new ObjectStep(i.Key, found[i.Key], null, i.Database, i.Unset!)),
-            .. Of(items, wanted.Postgres.Version, found),
+            .. Of(DeclaredItems.Of(wanted), wanted.Postgres.Version, found),
         ];
+
+    /// <summary>The items that must be unset because they have left the manifest.</summary>
+    public static IEnumerable<DeclaredItem> Removed(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed)
+    {
+        HashSet<ItemKey> keys = [.. DeclaredItems.Of(wanted).Select(static i => i.Key)];
+        ILookup<bool, DeclaredItem> left = deployed
+            .SelectMany(DeclaredItems.Of)
+            .Where(i => !keys.Contains(i.Key))
+            .GroupBy(static i => i.Key)
+            .Select(static g => g.First())
+            .ToLookup(i => keys.Contains(i.Key.Whole));
+        return left[false]
+            .Where(i => i.Key is { Kind: ItemKey.Role, What: "login" } && i.Key.Name != wanted.Postgres.Superuser)
+            .Select(static i => DeclaredItems.AccessOf(i.Key.Name))
+            .Concat(left[true].Where(static i => i.Unset is not null));
     }
 
     /// <summary>The steps for the items that the server lacks or has with another value.</summary>

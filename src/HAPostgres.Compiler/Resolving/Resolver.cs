@@ -201,6 +201,8 @@ internal static class Resolver
             SynchronousMode = synchronous,
             SynchronousModeStrict = patroni.SynchronousModeStrict ?? IsStrictByDefault(manifest, synchronous, members),
             AllowCommitCancellation = patroni.AllowCommitCancellation,
+            AllowLossOfUnloggedRows = patroni.AllowLossOfUnloggedRows,
+            AllowLossOfUndeclaredSlots = patroni.AllowLossOfUndeclaredSlots,
             SynchronousNodeCount = patroni.SynchronousNodeCount,
             MaximumLagOnSyncnode = patroni.MaximumLagOnSyncnode,
             Slots = (patroni.Slots ?? [])
@@ -352,6 +354,7 @@ internal static class Resolver
             : new(import.Host, import.Port, import.User)
             {
                 AllowUnencrypted = import.AllowUnencrypted,
+                AcceptedDifferences = import.AcceptedDifferences.ToEquatableArray(),
                 Databases = import.Databases.Select(static d => new ImportedDatabase(d.Name!, d.SourceName ?? d.Name!)).ToEquatableArray(),
             };
 

@@ -81,6 +81,13 @@ internal static class GlobalOptions
             Secrets = parsed.GetValue(s_secrets),
             Timeout = ScaledLimit.Saturate(parsed.GetValue(s_timeout) ?? new ClusterOptions().Timeout),
             Yes = parsed.GetValue(s_yes),
+            Confirmed =
+            [
+                .. parsed
+                    .CommandResult.Children.OfType<OptionResult>()
+                    .Where(static o => o.Option.Name == GuardOptions.ConfirmLosses.Name)
+                    .SelectMany(static o => o.Tokens.Select(static t => t.Value)),
+            ],
             DryRun = parsed.GetValue(GuardOptions.DryRun),
             Json = parsed.GetValue(s_json),
             Verbose = parsed.GetValue(s_verbose),

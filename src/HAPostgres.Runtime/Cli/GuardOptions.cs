@@ -19,6 +19,15 @@ internal static class GuardOptions
 
     public static Option<bool> DryRun { get; } = new("--dry-run") { Description = "List the steps without changing anything." };
 
+    /// <summary>For the commands that can change the leader and have no other typed confirmation.</summary>
+    public static Option<string?> ConfirmLosses { get; } =
+        new("--confirm")
+        {
+            Description =
+                "If a leader change would lose unlogged rows or undeclared slots, confirm that with the cluster name instead of a prompt.",
+            HelpName = "cluster",
+        };
+
     public static IEnumerable<Option> Of(CommandGuard guard)
     {
         if (guard.Locks)

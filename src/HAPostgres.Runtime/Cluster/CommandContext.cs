@@ -24,6 +24,9 @@ internal sealed record CommandContext(
     /// <summary>The topology as the manifest describes it.</summary>
     public ClusterTopology Compiled { get; private init; } = Topology;
 
+    /// <summary>The topology of the command's manifest, also in a context that <see cref="With"/> has made for another topology.</summary>
+    public ClusterTopology Manifest { get; private init; } = Topology;
+
     /// <summary><see cref="Compiled"/> with the <see cref="ImageRevisions"/> that are in use.</summary>
     public ClusterTopology Topology
     {
@@ -40,7 +43,7 @@ internal sealed record CommandContext(
     /// <summary>The kinds of the repair steps that preceded the current command.</summary>
     public IReadOnlyList<string> Repairs { get; set; } = [];
 
-    /// <summary>Identifies the sessions whose interruption the operator has confirmed.</summary>
+    /// <summary>Identifies the interrupted sessions and the losses that the operator has confirmed.</summary>
     public HashSet<string> ConfirmedWork { get; private init; } = [];
 
     public SwarmJobRunner Jobs { get; private init; } = new(Swarm, Topology.Name);
@@ -82,6 +85,7 @@ internal sealed record CommandContext(
         new(topology, Artifacts, Secrets, Swarm, Report, Options)
         {
             Jobs = Jobs,
+            Manifest = Manifest,
             ConfirmedWork = ConfirmedWork,
             Credentials = [.. Credentials, .. topology.Secrets],
         };

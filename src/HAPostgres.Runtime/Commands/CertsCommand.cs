@@ -43,7 +43,7 @@ internal static class CertsCommand
                 Repairs = RepairScope.Infrastructure,
             },
             Arguments = [s_action, s_names],
-            Options = [GuardOptions.DryRun],
+            Options = [GuardOptions.ConfirmLosses, GuardOptions.DryRun],
             LesserGuard = static parsed =>
                 parsed.GetValue(s_action) switch
                 {

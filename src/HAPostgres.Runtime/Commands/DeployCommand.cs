@@ -31,8 +31,9 @@ internal static class DeployCommand
     private static readonly Option<string[]> s_confirm = new("--confirm")
     {
         Description =
-            "Confirm without a prompt: the member name for --delete-data or a rebuild, the role or database name for --drop, or the "
-            + "cluster name for --unchecked, a major upgrade and an import. Repeatable.",
+            "Confirm without a prompt: the member name for --delete-data or a rebuild, the role or database name for --drop, the name of a "
+            + "lost database to create it empty, the ID of an import's difference, or the cluster name for --unchecked, a major upgrade, "
+            + "an import and the losses of a leader change. Repeatable.",
         HelpName = "name",
         AllowMultipleArgumentsPerToken = false,
     };

@@ -33,7 +33,7 @@ internal static class DrainCommand
                     }
                     : null,
             Arguments = [s_host],
-            Options = [s_finish, GuardOptions.DryRun],
+            Options = [s_finish, GuardOptions.ConfirmLosses, GuardOptions.DryRun],
             Examples =
             [
                 "drain node2 --yes                    prepare node2 for a reboot",

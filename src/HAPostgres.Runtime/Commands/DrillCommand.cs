@@ -51,7 +51,7 @@ internal static class DrillCommand
             {
                 WhileUnfinished = WhileUnfinished.Refused,
             },
-            Options = [s_only, s_runs],
+            Options = [s_only, s_runs, GuardOptions.ConfirmLosses],
             ExitCodes = "drill: 1 if an objective is missed or an acknowledged row is lost.",
             Examples =
             [

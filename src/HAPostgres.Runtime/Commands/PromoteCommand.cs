@@ -9,12 +9,13 @@ namespace HAPostgres.Runtime.Commands;
 
 internal static class PromoteCommand
 {
-    private static readonly Option<string?> s_confirm = new("--confirm")
+    private static readonly Option<string[]> s_confirm = new("--confirm")
     {
         Description =
             "If the primary cluster is unreachable, confirm possible data loss with that cluster's name instead of a prompt. "
-            + "For an import, specify this cluster's name.",
-        HelpName = "cluster",
+            + "For an import, specify this cluster's name, or the ID of a difference. Repeatable.",
+        HelpName = "name",
+        AllowMultipleArgumentsPerToken = false,
     };
 
     public static CommandDefinition Definition { get; } =
@@ -22,7 +23,12 @@ internal static class PromoteCommand
             "promote",
             "Promote a standby cluster so that it accepts writes. Commits that it has not received are lost. "
                 + "If the primary cluster is still running, run 'demote' for it first. During an import, cut over from the source.",
-            static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_confirm), cancel)
+            static (context, parsed, cancel) =>
+                RunAsync(
+                    context,
+                    parsed.GetValue(s_confirm)?.FirstOrDefault(static c => !c.Contains(':', StringComparison.Ordinal)),
+                    cancel
+                )
         )
         {
             Guard = new(true, InMaintenance.Refused, true, "Patroni would not promote a member") { Operation = OperationKind.Promote },
@@ -34,6 +40,7 @@ internal static class PromoteCommand
             ],
         };
 
+    /// <param name="confirm">The name of a cluster. Unlike the ID of a difference, it has no colon.</param>
     private static async Task<ExitCode> RunAsync(CommandContext context, string? confirm, CancellationToken cancel) =>
         await new DatabaseImport(context).CutoverAsync(confirm, cancel) is { } cutover
             ? await OperationOutput.RunAsync(context, cutover, o => ("import", cutover.Result(o.State), new object()), cancel)

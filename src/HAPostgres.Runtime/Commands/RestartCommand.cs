@@ -43,7 +43,7 @@ internal static class RestartCommand
                 Operation = OperationKind.Restart,
             },
             Arguments = [s_members],
-            Options = [s_role, s_pending, s_inPlace, s_poolers, GuardOptions.DryRun],
+            Options = [s_role, s_pending, s_inPlace, s_poolers, GuardOptions.ConfirmLosses, GuardOptions.DryRun],
             Examples =
             [
                 "restart --pending --yes              apply settings that require a restart",

@@ -64,7 +64,7 @@ internal static class SecretsCommand
                 Operation = OperationKind.Rotation,
             },
             Arguments = [s_action, s_names],
-            Options = [s_rollback, GuardOptions.DryRun],
+            Options = [s_rollback, GuardOptions.ConfirmLosses, GuardOptions.DryRun],
             // Under the lock no other command changes what is fetched, and 'history' shows who has fetched it.
             LesserGuard = static parsed =>
                 parsed.GetValue(s_action) switch

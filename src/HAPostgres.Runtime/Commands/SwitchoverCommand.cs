@@ -24,14 +24,15 @@ internal static class SwitchoverCommand
     public static CommandDefinition Definition { get; } =
         new(
             "switchover",
-            "Promote a replica in a planned switchover, without losing acknowledged commits. Unlogged tables are emptied. "
+            "Promote a replica in a planned switchover, without losing acknowledged commits. It lists unlogged rows and undeclared "
+                + "slots that it would lose, and requires their acceptance. "
                 + "PgBouncer is paused during the switchover, so queries wait. With session pooling, new sessions wait.",
             static (context, parsed, cancel) =>
                 RunAsync(context, new SwitchoverRequest { To = parsed.GetValue(s_to), Pause = !parsed.GetValue(s_noPause) }, cancel)
         )
         {
             Guard = new(true, InMaintenance.Refused, true, "Patroni would not restart PostgreSQL on the old leader"),
-            Options = [s_to, s_noPause],
+            Options = [s_to, s_noPause, GuardOptions.ConfirmLosses],
             Examples =
             [
                 "switchover                           switch over to the best replica",

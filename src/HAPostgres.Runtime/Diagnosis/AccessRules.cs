@@ -85,7 +85,9 @@ internal sealed class AccessRules(ClusterTopology manifest, ClusterState state) 
             _ when role is null && database is null => null,
             BarrierKind.Missing when role is not null => Repair(Problem("role-missing", where, "the role does not exist")),
             BarrierKind.Missing => Problem("database-missing", where, "the database does not exist")
-                .Advise("Recover it from a backup (docs/restore-database.md). A deployment would create an empty database."),
+                .Advise(
+                    "Recover it from a backup (docs/restore-database.md). A deployment creates an empty database only if you type its name."
+                ),
             BarrierKind.Disabled => role is null ? BySql(disabled, "ALLOW_CONNECTIONS true") : Repair(disabled),
             BarrierKind.Expired when role?.ValidUntil is null => BySql(expired, "VALID UNTIL $$infinity$$"),
             BarrierKind.Expired => Repair(expired.First("Change or remove the role's validUntil in the manifest, and build.")),

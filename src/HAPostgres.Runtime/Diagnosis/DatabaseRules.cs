@@ -1,4 +1,6 @@
+using System.Text;
 using HAPostgres.Parameters;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using static HAPostgres.Runtime.Diagnosis.Finding;
@@ -45,6 +47,18 @@ internal sealed class DatabaseRules(ClusterTopology manifest, ClusterState state
             yield return objects.Follows
                 ? drift.Advise("Deploy the change to the primary cluster, from which this standby cluster replicates.")
                 : drift.Run(Hapg("deploy"), "to apply the manifest");
+        }
+        foreach (string name in objects.Follows ? [] : objects.OpenDatabases)
+        {
+            // The name becomes part of a shell command, and whoever creates a database chooses it.
+            string escaped = string.Concat(
+                name.EnumerateRunes()
+                    .Select(static r => r.IsAscii && (Rune.IsLetterOrDigit(r) || r.Value is '_' or '-') ? $"{r}" : $"\\+{r.Value:X6}")
+            );
+            string sql = $"REVOKE ALL ON DATABASE {(escaped == name ? "" : "U&")}\"{escaped}\" FROM PUBLIC";
+            yield return Warning("database-open", $"database {PlainText.Escape(name)}", "every role can connect to it")
+                .First("If a role other than the owner uses it, grant that role the CONNECT privilege.")
+                .Run(new($"psql --user {Deployed.Postgres.Superuser}", Sql: sql));
         }
         foreach ((string what, string remedy) in objects.Fixed(Manifest))
             yield return Warning("object-immutable", DeclaredObjects.Name, what).Advise($"{remedy}.").Fails(DeclaredObjects.Name);

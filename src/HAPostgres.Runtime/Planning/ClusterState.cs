@@ -104,6 +104,12 @@ internal sealed partial record ClusterState
     /// </summary>
     public IReadOnlyList<ClusterTopology> DeployedTopologies { get; init; } = [];
 
+    /// <summary>Topologies with the access that is still to be revoked, although no deployed topology declares it.</summary>
+    public IReadOnlyList<ClusterTopology> Unrevoked { get; init; } = [];
+
+    /// <summary>The topologies whose roles and databases the server may have.</summary>
+    public IReadOnlyList<ClusterTopology> FormerTopologies => [.. DeployedTopologies, .. Unrevoked];
+
     /// <summary>Which of the topologies could not be read, with the reason.</summary>
     public IReadOnlyList<string> UnseenTopologies { get; init; } = [];
 

@@ -122,6 +122,27 @@ internal sealed record DesiredState
         return this;
     }
 
+    /// <summary>Returns a copy whose bootstrap creates none of the declared roles and databases, so that no application can connect.</summary>
+    public DesiredState WithoutApplications(ClusterTopology topology)
+    {
+        DesiredState empty = Of(topology with { Postgres = topology.Postgres with { Roles = default, Databases = default } });
+        string script = Scripts(empty.Services).First().ConfigName!;
+        var services = JsonSerializer.SerializeToNode(Services).Deserialize<List<ServiceSpec>>()!;
+        HashSet<string> replaced = [.. Scripts(services).Select(static c => c.ConfigName!)];
+        foreach (SwarmConfigReference mount in Scripts(services))
+            (mount.ConfigName, mount.ConfigID) = (script, script);
+        return this with
+        {
+            Services = services,
+            Configs = Configs.Where(c => !replaced.Contains(c.Key)).Append(new(script, empty.Configs[script])).ToDictionary(),
+            ConfigNames = ConfigNames.Except(replaced).Append(script).ToHashSet(),
+        };
+
+        static IEnumerable<SwarmConfigReference> Scripts(IEnumerable<ServiceSpec> all) =>
+            all.SelectMany(static s => s.TaskTemplate?.ContainerSpec?.Configs ?? [])
+                .Where(static c => c.File?.Name == "/etc/hapostgres/post-bootstrap.sql");
+    }
+
     /// <summary>Adds the <see cref="NotificationUrl"/> secrets of the last deployment.</summary>
     public DesiredState WithDeployedUrls(ClusterTopology topology, ClusterState state)
     {

@@ -8,6 +8,9 @@ public enum Effect
     /// <summary>Taken over while everything runs.</summary>
     Reload,
 
+    /// <summary>The sessions of the changed roles or databases end, and their clients must reconnect.</summary>
+    Reconnect,
+
     /// <summary>Members of etcd, poolers and proxies, one host at a time; the others go on.</summary>
     Restart,
 
@@ -31,6 +34,7 @@ internal static class EffectText
         {
             Effect.Nothing => "no restart",
             Effect.Reload => "reload",
+            Effect.Reconnect => "reconnect",
             Effect.Restart => "rolling restart",
             Effect.RestartOfReplica => "replica restart",
             Effect.Switchover => "switchover",
@@ -43,6 +47,7 @@ internal static class EffectText
         effect switch
         {
             Effect.Nothing or Effect.Reload => "no client impact",
+            Effect.Reconnect => "clients of the changed roles and databases reconnect",
             Effect.Restart => "one host at a time",
             Effect.RestartOfReplica => "read-only clients reconnect",
             Effect.Switchover => "writes pause briefly and clients reconnect",
@@ -56,6 +61,7 @@ internal static class EffectText
         {
             Effect.Nothing => "nothing",
             Effect.Reload => "reload",
+            Effect.Reconnect => "reconnect",
             Effect.Restart => "restart",
             Effect.RestartOfReplica => "restart-of-replica",
             Effect.Switchover => "switchover",

@@ -91,7 +91,7 @@ internal static class PlanText
         effect switch
         {
             Effect.Nothing or Effect.Reload => "green",
-            Effect.Restart or Effect.RestartOfReplica or Effect.Switchover => "yellow",
+            Effect.Reconnect or Effect.Restart or Effect.RestartOfReplica or Effect.Switchover => "yellow",
             _ => "red",
         };
 

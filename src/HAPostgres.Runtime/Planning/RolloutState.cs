@@ -66,12 +66,16 @@ internal sealed record RolloutState
     /// <summary>What differs of roles and databases, in words; empty where nothing does.</summary>
     public string Objects { get; init; } = "";
 
+    public Effect EffectOfObjects { get; init; }
+
     /// <summary>How many steps have led to this state.</summary>
     public int Taken { get; init; }
 
     public static RolloutState Of(ClusterTopology topology, DesiredState desired, ClusterState cluster)
     {
         bool hasEtcd = cluster.Specs.Any(s => ServiceKinds.Of(topology, s.Name!) == ServiceKind.Etcd);
+        DeclaredObjects? objects = cluster is { KeepsObjects: false, Objects.Known: { Follows: false } known } ? known : null;
+        IReadOnlyList<ObjectStep> differing = objects?.Steps(topology, cluster.FormerTopologies) ?? [];
         RolloutState state = new()
         {
             // Where none of them runs, as the managers know, nobody leads.
@@ -102,18 +106,15 @@ internal sealed record RolloutState
                     .ToDictionary(static m => m.Key, static m => (IReadOnlyList<string>)m.Names)
                 : new Dictionary<string, IReadOnlyList<string>>(),
             Objects =
-                !cluster.KeepsObjects
-                && cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
-                && !objects.Follows
-                && objects.Steps(topology, cluster.DeployedTopologies) is { Count: > 0 } differing
-                    ? ObjectStep.Summary(differing)
+                differing.Count > 0 ? ObjectStep.Summary(differing)
                 // The bootstrap creates everything else.
-                : cluster.LastRecord is null or { Number: 1, Done: false }
+                : cluster is { KeepsObjects: false, LastRecord: null or { Number: 1, Done: false } }
                 && !cluster.IsAsked
                 && topology.StandbyOf is null
                 && topology.Postgres.Databases.Any(static d => d.SqlFiles.Count > 0)
                     ? "run the SQL files"
                 : "",
+            EffectOfObjects = objects is null ? Effect.Nothing : OutdatedSessions.EffectOf(topology, differing, objects.Found),
         };
         if (cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _))
             state = state with

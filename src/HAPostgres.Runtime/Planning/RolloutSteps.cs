@@ -219,7 +219,7 @@ internal static class RolloutSteps
             ?? Configure(desired.Dynamic, state)
             ?? (
                 state.Objects.Length > 0
-                    ? new RolloutStep(RolloutStepKind.Objects, DeclaredObjects.Name, state.Objects, Effect.Nothing)
+                    ? new RolloutStep(RolloutStepKind.Objects, DeclaredObjects.Name, state.Objects, state.EffectOfObjects)
                     : null
             )
         )

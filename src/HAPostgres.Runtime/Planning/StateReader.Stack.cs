@@ -26,7 +26,8 @@ internal sealed partial class StateReader
 
     public async Task<ClusterState> ForPlanAsync(CancellationToken cancel)
     {
-        ClusterState basis = await StackAsync(cancel);
+        var pending = (await new Revocations(context).ReadAsync(cancel)).Where(static r => r.IsPending);
+        ClusterState basis = await StackAsync(cancel) with { Unrevoked = Revocations.Declaring(context.Topology, pending) };
         if (!basis.MembersRun(context.Topology))
             return basis;
         // Without what it logs in with nothing would be seen, at whatever patience.

@@ -2,6 +2,7 @@ using System.Text.Json;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -44,19 +45,22 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
         return key => IsImported(context.Topology, key) && (started || DatabaseFiles.IsFile(key));
     }
 
-    /// <summary>Runs SQL on the leader, and looks at what is there then.</summary>
+    /// <summary>Runs SQL on the leader, ends the outdated sessions, and reads the objects again.</summary>
     /// <param name="secrets">The files with the passwords that it reads.</param>
     /// <exception cref="DeployException">It came to no end.</exception>
     public static async Task<DeclaredObjects> ChangeAsync(
         CommandContext context,
         string sql,
         IEnumerable<string> secrets,
+        OutdatedSessions outdated,
         CancellationToken cancel
     )
     {
-        ChangeObjects request = new(Roles(context), Databases(context), sql, secrets.ToDictionary(SqlText.PasswordVariable));
+        ChangeObjects request = new(Roles(context), Databases(context), sql, secrets.ToDictionary(SqlText.PasswordVariable), outdated);
         var result = await InternalJob.AsSuperuser(context, request.Passwords.Values).RunAsync(request, cancel);
-        return new(ByKey(result.Value), Follows: false);
+        foreach (string warning in result.Value.Warnings)
+            context.Report.Warn(Name, PlainText.Escape(warning));
+        return new(ByKey(result.Value.Items), Follows: false);
     }
 
     private static string[] Roles(CommandContext context) => [.. context.Topology.Postgres.Roles.Select(static r => r.Name)];
@@ -110,6 +114,10 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
                 )
             );
 
+    /// <summary>The undeclared databases to which every role can connect.</summary>
+    public IEnumerable<string> OpenDatabases =>
+        Found.Where(static f => f is { Key.What: "other", Value: "open" }).Select(static f => f.Key.Name).Order(StringComparer.Ordinal);
+
     /// <summary>Roles and databases that are neither the manifest's nor the cluster's own: a sentence for each of the two kinds.</summary>
     public IEnumerable<string> Others(ClusterTopology wanted)
     {
@@ -131,8 +139,15 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
     internal sealed record ReadObjects(string[] Roles, string[] Databases, bool Standby) : IAgentRequest<Item[]>;
 
     [AgentJob("objects", "postgres.objects.change")]
-    internal sealed record ChangeObjects(string[] Roles, string[] Databases, string Script, Dictionary<string, string> Passwords)
-        : IAgentRequest<Item[]>;
+    internal sealed record ChangeObjects(
+        string[] Roles,
+        string[] Databases,
+        string Script,
+        Dictionary<string, string> Passwords,
+        OutdatedSessions Outdated
+    ) : IAgentRequest<Changed>;
+
+    internal sealed record Changed(Item[] Items, string[] Warnings);
 
     internal sealed record Item(string Kind, string Name, string What, string Detail, string Value);
 }

@@ -28,13 +28,24 @@ internal static class Poolers
             );
     }
 
+    /// <summary>Replaces the server connections without disconnecting a client.</summary>
+    public static async Task ReconnectAsync(CommandContext context, CancellationToken cancel)
+    {
+        if (context.Topology.PgBouncer.Hosts.Count == 0)
+            return;
+        var result = await Job(context).RunAsync(new Reconnect(), cancel);
+        foreach (string error in result.Succeeded ? result.Value.Errors.Select(static e => $"{e.Key}: {e.Value}") : [result.Error])
+            context.Report.Warn("poolers", $"server connections may still have the previous settings ({error}). Run 'restart --poolers'.");
+    }
+
+    private static InternalJob Job(CommandContext context) =>
+        new(context) { Networks = [context.Topology.Networks.Application], Secrets = ["ca.crt", "pgbouncer_password"] };
+
     private static async Task<IReadOnlyList<PoolerState>> RunAsync(CommandContext context, bool resume, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        if (topology.PgBouncer.Hosts.Count == 0)
+        if (context.Topology.PgBouncer.Hosts.Count == 0)
             return [];
-        InternalJob job = new(context) { Networks = [topology.Networks.Application], Secrets = ["ca.crt", "pgbouncer_password"] };
-        var result = await job.RunAsync(new Request(resume), cancel);
+        var result = await Job(context).RunAsync(new Request(resume), cancel);
         var (states, errors) = result.Need("Could not read the pooler status", "Run 'status' to check the services.");
         return
         [
@@ -48,6 +59,9 @@ internal static class Poolers
     {
         bool IAgentRequest<Readings<Reading>>.Reads => !Resume;
     }
+
+    [AgentJob("reconnect", "pgbouncer.control.reconnect")]
+    internal sealed record Reconnect : IAgentRequest<Readings<string>>;
 
     internal sealed record Reading(string State, PoolerLoad? Load);
 }

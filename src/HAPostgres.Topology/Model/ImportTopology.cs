@@ -9,6 +9,9 @@ public sealed record ImportTopology(string Host, int Port, string User)
     /// <summary>Whether the source may lack TLS. If true, its certificate is not verified either.</summary>
     public bool AllowUnencrypted { get; init; }
 
+    /// <summary>The IDs of the differences from the source that need no confirmation.</summary>
+    public EquatableArray<string> AcceptedDifferences { get; init; }
+
     /// <summary>Whether a database of the cluster is imported.</summary>
     public bool Includes(string database) => Databases.Any(d => d.Name == database);
 }

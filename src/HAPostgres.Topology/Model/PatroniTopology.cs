@@ -51,6 +51,12 @@ public sealed record PatroniTopology
     /// <summary>Whether a cancel request ends a commit's wait for synchronous replicas.</summary>
     public bool AllowCommitCancellation { get; init; }
 
+    /// <summary>Whether a planned leader change may empty unlogged tables without a confirmation.</summary>
+    public bool AllowLossOfUnloggedRows { get; init; }
+
+    /// <summary>Whether a planned leader change may lose slots other than <see cref="Slots"/> without a confirmation.</summary>
+    public bool AllowLossOfUndeclaredSlots { get; init; }
+
     public required int SynchronousNodeCount { get; init; }
 
     /// <summary>A synchronous replica that lags more is replaced; null where none is while it is connected.</summary>

@@ -8,7 +8,9 @@ from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json
 from hapg_agent.copying import comparison, sequences
 from hapg_agent.copying.sessions import as_option, canonical
-from hapg_agent.database import catalog_flags, extensions, large_objects, live, omissions, requirements, row_security, script, workspace
+from hapg_agent.database import (
+    catalog_flags, extensions, large_objects, live, omissions, requirements, revoked, row_security, script, workspace,
+)
 from hapg_agent.database.differences import Differences
 from hapg_agent.database.maintenance import Maintenance
 from hapg_agent.database.owners import Owners
@@ -21,9 +23,10 @@ from hapg_agent.database.space import Watch
 from hapg_agent.database.staging import Staging
 from hapg_agent.database.tables import Tables
 from hapg_agent.database.workspace import activity
+from hapg_agent.postgres.declared import Change
 
 
-def load(cluster: Cluster, reserve: int) -> Json:
+def load(cluster: Cluster, reserve: int, database: str, revocations: list[Change]) -> Json:
     """Replaces the copy of an earlier attempt."""
     workspace.hold()
     leader = cluster.writable_leader().with_options('lock_timeout=0')
@@ -33,7 +36,7 @@ def load(cluster: Cluster, reserve: int) -> Json:
     try:
         with workspace.server(cluster.superuser).running() as server, connect(leader) as outside:
             with watch.running(), contextlib.ExitStack() as sessions:
-                result = copy(inside(server), leader, outside, sessions)
+                result = copy(inside(server), leader, outside, sessions, database, revocations)
             outside.run(live.MARK_COMPLETE)
             return result | {'unwatched': watch.unknown}
     except Exception:
@@ -43,7 +46,9 @@ def load(cluster: Cluster, reserve: int) -> Json:
         raise
 
 
-def copy(recovered: Endpoint, leader: Endpoint, outside: Session, sessions: contextlib.ExitStack) -> Json:
+def copy(
+    recovered: Endpoint, leader: Endpoint, outside: Session, sessions: contextlib.ExitStack, database: str, revocations: list[Change],
+) -> Json:
     source = sessions.enter_context(connect(recovered))
     requirements.check(source, outside)
     settings, pace = Settings(source, outside), Pace(outside)
@@ -90,8 +95,10 @@ def copy(recovered: Endpoint, leader: Endpoint, outside: Session, sessions: cont
         # A materialized view may have called nextval.
         sequences.write(admin, list(positions - sequences.read(admin, names)))
         catalog_flags.reset_default_privileges(admin)
+        mismatches = list(comparison.compare(source, admin, comparison.CATALOGS - {'pg_event_trigger'}))
+        revoked.apply(admin, database, revocations, differences)
         properties.create_event_triggers()
-        for mismatch in comparison.compare(source, admin, comparison.CATALOGS):
+        for mismatch in [*mismatches, *comparison.compare(source, admin, {'pg_event_trigger'})]:
             if not (mismatch.is_extra and mismatch.subject.name.startswith(f'policy {row_security.POLICY} ')):
                 differences.mismatched(mismatch)
         table_count, row_count = tables.compare()

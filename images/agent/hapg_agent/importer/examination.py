@@ -11,6 +11,7 @@ from hapg_agent.importer.findings import Findings, add
 from hapg_agent.importer.scope import RELATIONS, SCHEMAS
 from hapg_agent.importer.settings import NAME, Database, Settings
 from hapg_agent.importer.sql import Server
+from hapg_agent.postgres.declared import Change
 
 REMEDIES = {
     'password|authentication': 'Check importFrom.user and HAPOSTGRES_IMPORT_PASSWORD.',
@@ -23,25 +24,12 @@ REMEDIES = {
     '': "Check importFrom.host and importFrom.port, and that the cluster's hosts can reach the source.",
 }
 
-# Parameters that change the results of queries, with their values in a new cluster.
-PARAMETERS = {'search_path': '"$user", public', 'default_transaction_isolation': 'read committed'}
 
-TRANSACTION_IDS = f"""
-    WITH RECURSIVE types (id) AS (
-        SELECT oid FROM pg_type WHERE typname IN ('xid', 'xid8', 'pg_snapshot', 'txid_snapshot') AND oid < 16384
-        UNION SELECT oid FROM pg_type JOIN types ON id IN (typbasetype, typelem)
-    ), calls (pattern) AS (VALUES ('txid_current|pg_current_xact_id|pg_current_snapshot'))
-    SELECT format('%s.%I', attrelid::regclass, attname) FROM calls, pg_attribute JOIN ({RELATIONS}) c ON c.oid = attrelid
-    LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
-    WHERE relkind IN ('r', 'p') AND NOT relispartition AND nspname <> 'hapostgres' AND attnum > 0
-        AND (atttypid IN (TABLE types) OR pg_get_expr(adbin, adrelid) ~ pattern)
-    UNION ALL SELECT oid::regprocedure::text FROM calls, pg_proc p WHERE CASE WHEN pronamespace IN ({SCHEMAS}) AND prokind IN ('f', 'p')
-        AND pronamespace::regnamespace::text <> 'hapostgres' AND {catalog.not_of_extension('pg_proc', 'p.oid')}
-        THEN coalesce(nullif(prosrc, ''), pg_get_functiondef(oid)) ~* pattern END"""
-
-
-def examine(settings: Settings, source: Server, cluster: Server | None, seconds: float, superusers: list[str] | None = None) -> Findings:
-    """Rows are checked for the given time. An import that has already started passes its superusers."""
+def examine(
+    settings: Settings, source: Server, cluster: Server | None, seconds: float, changes: list[Change] | None = None,
+    superusers: list[str] | None = None,
+) -> Findings:
+    """Rows are checked for the given time. For the changes, see trial.check. An import that has already started passes its superusers."""
     found = Findings()
     try:
         if not 12 <= source.version <= settings.version:
@@ -59,20 +47,19 @@ def examine(settings: Settings, source: Server, cluster: Server | None, seconds:
         copied = check_roles(session, settings, found)
         is_superuser = session.is_superuser
         found.superusers = ownership.superusers(session, settings) if superusers is None else superusers
-    changes: list[str] = []
+    without_identity: list[str] = []
     for database in databases:
         with source.connect(database) as session:
             check_contents(session, settings, database, found)
             check_owners(session, settings, database, found)
-            changes += [f'{database.name}.{table}' for table in describe_tables(session, database, found)]
+            without_identity += [f'{database.name}.{table}' for table in describe_tables(session, database, found)]
     if not found.obstacles:
-        trial.check(settings, source, found)
+        trial.check(settings, source, changes, found)
         validity.check(settings, source, seconds, found)
     if cluster:
         check_cluster(source, cluster, settings, copied, found)
-    compare_parameters(source, cluster, found)
     check_connections(source, len(settings.databases), found)
-    describe_method(settings, is_superuser, changes, found)
+    describe_method(settings, is_superuser, without_identity, found)
     describe_routes(settings, source, databases, found)
     return found
 
@@ -80,21 +67,15 @@ def examine(settings: Settings, source: Server, cluster: Server | None, seconds:
 def check_database(source: Session, database: Database, found: Findings) -> bool:
     name = database.source_name
     rows = source.run("""
-        SELECT pg_encoding_to_char(encoding), to_jsonb(d), pg_has_role(datdba, 'USAGE'),
+        SELECT pg_encoding_to_char(encoding), pg_has_role(datdba, 'USAGE'),
             datallowconn AND has_database_privilege(oid, 'CONNECT')
         FROM pg_database d WHERE datname = %s""", name)
-    for encoding, facts, owns, connects in rows:
+    for encoding, owns, connects in rows:
         if not (owns and connects):
             found.obstacles.append(f"The import's role must be able to connect to {name}, and must be a member of its owner.")
         elif encoding != database.encoding:
             found.obstacles.append(f'The encoding of {name} is {encoding}. Set that encoding for {database.name} in postgres.databases.')
         else:
-            locale = facts.get('datlocale') or facts.get('daticulocale') or facts['datcollate']
-            if locale.lower().replace('-', '') != database.locale.lower().replace('-', ''):
-                found.notes.append(
-                    f'The locale of {name} changes from {locale} to {database.locale}, so text may sort differently. '
-                    'To keep it, set the locale in postgres.databases.'
-                )
             return True
         return False
     add(found.obstacles, f'The source has no database {name}. Its databases', source.column('SELECT datname FROM pg_database'))
@@ -205,15 +186,9 @@ def check_contents(source: Session, settings: Settings, database: Database, foun
         'If one writes to a table, disable it until the import is finished.',
     )
     found.reversible &= not foreign and not firing
-    add(
-        found.notes, f'Transaction IDs restart at a low value in the cluster, but {name} stores or reads them in',
-        source.column(TRANSACTION_IDS),
-        'A consumer that remembers the last ID would skip new rows. Renumber the stored IDs and its position before it starts again.',
-    )
     add(found.notes, f'Members have no egress, so foreign tables of {name} cannot reach other servers', relations("relkind = 'f'"))
-    add(found.notes, f'Subscriptions and replication slots of {name} are not copied', source.column("""
-        SELECT subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database()
-        UNION SELECT slot_name FROM pg_replication_slots WHERE database = current_database()"""))
+    slots = source.column('SELECT slot_name FROM pg_replication_slots WHERE database = current_database()')
+    add(found.notes, f'Replication slots of {name} are not copied', slots)
     add(found.notes, f'Types of {name} get new OIDs', source.column(f"""
         SELECT oid::regtype::text FROM pg_type WHERE typnamespace IN ({SCHEMAS}) AND typtype <> 'd'
             AND oid IN (SELECT atttypid FROM pg_attribute JOIN ({RELATIONS}) c ON c.oid = attrelid WHERE relkind = 'r')
@@ -222,10 +197,8 @@ def check_contents(source: Session, settings: Settings, database: Database, foun
 
 def check_owners(source: Session, settings: Settings, database: Database, found: Findings) -> None:
     name, replaced = database.source_name, ownership.replaced(found.superusers, settings, database)
-    add(
-        found.notes, f"{database.owner} will own the objects of the source's superuser in {name}", ownership.objects(source, replaced),
-        f'Views and SECURITY DEFINER functions among them then have only the privileges of {database.owner}.',
-    )
+    heir = ownership.heir(source, ownership.with_objects(source, replaced), database)
+    add(found.notes, f"{heir} will own the objects of the source's superuser in {name}", ownership.objects(source, replaced))
     add(
         found.notes, f"The cluster's system roles will own objects of {name}, and applications cannot log in as those",
         ownership.objects(source, [role for role in settings.reserved_roles if role not in replaced]),
@@ -276,18 +249,6 @@ def check_cluster(source: Server, cluster: Server, settings: Settings, copied: l
     for database in settings.databases:
         if database.name in existing:
             found.obstacles += occupied(cluster, database)
-
-
-def compare_parameters(source: Server, cluster: Server | None, found: Findings) -> None:
-    def read(server: Server) -> dict[str, str]:
-        with server.connect(options='') as session:
-            return {name: session.value(f'SHOW {name}') for name in PARAMETERS}
-
-    here = read(cluster) if cluster else PARAMETERS
-    add(
-        found.notes, "These server parameters of the source affect query results, but are not copied",
-        (f"{name} = '{value}'" for name, value in read(source).items() if value != here[name]), 'Set them in postgres.parameters.',
-    )
 
 
 def occupied(cluster: Server, database: Database) -> list[str]:

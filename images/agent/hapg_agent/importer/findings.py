@@ -12,6 +12,8 @@ class Findings:
     contents: dict[str, str] = dataclasses.field(default_factory=dict)
     notes: list[str] = dataclasses.field(default_factory=list)
     obstacles: list[str] = dataclasses.field(default_factory=list)
+    # Descriptions by ID. See differences.py.
+    differences: dict[str, str] = dataclasses.field(default_factory=dict)
     # Why the import cannot be online.
     offline: list[str] = dataclasses.field(default_factory=list)
     routes: bool = False

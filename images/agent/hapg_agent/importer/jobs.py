@@ -15,12 +15,13 @@ from hapg_agent.common import tls
 from hapg_agent.common.https import keep_alive
 from hapg_agent.common.session import Error
 from hapg_agent.common.system import Failure, Json, describe
-from hapg_agent.importer import examination, relay, sql, watchdog
+from hapg_agent.importer import differences, examination, relay, sql, watchdog
 from hapg_agent.importer.client import CONTROL_PORT
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.poolers import Poolers
 from hapg_agent.importer.service import Service
 from hapg_agent.importer.settings import Settings, log
+from hapg_agent.postgres.declared import Change
 
 POOLER_PORT = 8441
 ROW_CHECK_SECONDS = 30
@@ -90,7 +91,16 @@ def serve(settings: Settings) -> None:
     raise Failure('the relay has exited')
 
 
-def examine(settings: Settings) -> Json:
+def examine(settings: Settings, changes: list[Change]) -> Json:
     os.umask(0o077)
     cluster = sql.cluster_of(settings) if settings.members else None
-    return dataclasses.asdict(examination.examine(settings, sql.source_of(settings), cluster, ROW_CHECK_SECONDS))
+    return dataclasses.asdict(examination.examine(settings, sql.source_of(settings), cluster, ROW_CHECK_SECONDS, changes))
+
+
+def compare(settings: Settings) -> dict[str, str]:
+    """Returns the differences of the complete copy."""
+    os.umask(0o077)
+    source, cluster = sql.source_of(settings), sql.cluster_of(settings)
+    # This selects the leader.
+    cluster.connect().connection.close()
+    return {key: text for database in settings.databases for key, text in differences.find(settings, source, cluster, database).items()}

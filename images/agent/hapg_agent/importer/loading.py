@@ -106,7 +106,7 @@ def copy_database(context: Context, database: Database, copy: bulk.Copy) -> dict
             raise Failure(f'a table was created in {database.name} while the copy started')
         if warnings := copy.run(reader, tables, report):
             context.store.save(notices=context.notices(*warnings))
-        ownership.transfer(writer, context.replaced_owners(database), database)
+        ownership.transfer(reader, writer, context.settings, context.replaced_owners(database), database)
         if context.state.online:
             publisher.restore_identities(reader, writer)
             publisher.install(writer)

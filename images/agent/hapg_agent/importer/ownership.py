@@ -1,4 +1,4 @@
-"""Gives the objects of the source's superuser to the declared owner, because no application is a superuser in the cluster."""
+"""Gives the objects of the source's superuser to another role, so that no imported code runs as the cluster's superuser."""
 from hapg_agent.common.session import Session
 from hapg_agent.common.sql import quote
 from hapg_agent.importer import fence
@@ -22,6 +22,11 @@ OWNED = {
     },
 }
 DEFAULTS = {'r': 'TABLES', 'S': 'SEQUENCES', 'f': 'FUNCTIONS', 'T': 'TYPES', 'n': 'SCHEMAS', 'L': 'LARGE OBJECTS'}
+# The roles whose objects the stand-in must be able to use.
+OTHER_OWNERS = """
+    SELECT DISTINCT r.oid::regrole::text FROM pg_shdepend JOIN pg_roles r ON r.oid = refobjid JOIN pg_database d ON d.oid = dbid
+    WHERE deptype = 'o' AND datname = current_database() AND NOT rolsuper AND rolname <> ALL (%s)
+        AND NOT pg_has_role(r.oid, %s, 'MEMBER')"""
 
 
 def superusers(source: Session, settings: Settings) -> list[str]:
@@ -47,9 +52,39 @@ def objects(session: Session, owners: list[str]) -> list[str]:
         UNION ALL SELECT 'large object ' || oid FROM pg_largeobject_metadata WHERE pg_get_userbyid(lomowner) = ANY (%s)""", owners, owners)
 
 
-def transfer(cluster: Session, owners: list[str], database: Database) -> None:
-    owner = quote(database.owner)
-    statements = [f'ALTER {name} OWNER TO {owner}' for name in objects(cluster, owners)]
+def stand_in(database: Database) -> str:
+    """A role without a login that takes the superuser's place in one database."""
+    return f'hapostgres_owner_{database.name}'[:63]
+
+
+def heir(source: Session, owners: list[str], database: Database) -> str:
+    """The declared owner gets the objects only if it is a new role, or already has their owners' privileges at the source."""
+    gains = source.value("""
+        SELECT EXISTS (SELECT FROM pg_roles r, pg_roles o
+            WHERE r.rolname = %s AND o.rolname = ANY (%s) AND NOT pg_has_role(r.oid, o.oid, 'MEMBER'))""", database.owner, owners)
+    return stand_in(database) if gains else database.owner
+
+
+def with_objects(source: Session, owners: list[str]) -> list[str]:
+    return [owner for owner in owners if objects(source, [owner])]
+
+
+def create_stand_in(source: Session, cluster: Session, settings: Settings, owners: list[str], name: str) -> None:
+    """A superuser's views and SECURITY DEFINER functions must still see all rows of the database."""
+    if not cluster.run('SELECT 1 FROM pg_roles WHERE rolname = %s', name):
+        cluster.run(f'CREATE ROLE {quote(name)}')
+    if source.value('SELECT bool_and(rolsuper) FROM pg_roles WHERE rolname = ANY (%s)', owners):
+        others = cluster.column(OTHER_OWNERS, settings.reserved_roles + owners, name)
+        cluster.run_all([f'ALTER ROLE {quote(name)} BYPASSRLS', *(f'GRANT {other} TO {quote(name)}' for other in others)])
+
+
+def transfer(source: Session, cluster: Session, settings: Settings, owners: list[str], database: Database) -> None:
+    if not (owners := with_objects(source, owners)):
+        return
+    if (name := heir(source, owners, database)) != database.owner:
+        create_stand_in(source, cluster, settings, owners, name)
+    owner = quote(name)
+    statements = [f'ALTER {found} OWNER TO {owner}' for found in objects(cluster, owners)]
     for schema, kind, privilege, grantee, grantable in cluster.run("""
         SELECT coalesce('IN SCHEMA ' || nullif(defaclnamespace, 0)::regnamespace, ''), defaclobjtype, privilege_type,
             CASE WHEN grantee <> 0 THEN pg_get_userbyid(grantee) END, is_grantable

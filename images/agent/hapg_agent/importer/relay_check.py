@@ -10,6 +10,7 @@ from hapg_agent.importer.sql import Server
 
 # AuthenticationOk and AuthenticationSASL. A pooler has only the SCRAM keys of a client, and not its password.
 USABLE = (0, 10)
+WRONG_METHOD = 'pg_hba.conf at the source must use the method scram-sha-256'
 
 
 def applications(source: Server, settings: Settings, database: Database) -> list[roles.Role]:
@@ -30,7 +31,7 @@ def rejection(endpoint: relay.Endpoint, database: str, role: str) -> str | None:
             writer.transport.abort()
         if kind == b'E':
             return body.partition(b'\0M')[2].partition(b'\0')[0].decode(errors='replace')
-        return None if int.from_bytes(body[:4], 'big') in USABLE else 'pg_hba.conf at the source must use the method scram-sha-256'
+        return None if int.from_bytes(body[:4], 'big') in USABLE else WRONG_METHOD
 
     try:
         return asyncio.run(asyncio.wait_for(start(), 20))

@@ -6,7 +6,7 @@ from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import SECRETS, describe
 from hapg_agent.copying.sessions import NO_LOGGING, is_transient
-from hapg_agent.importer import fence
+from hapg_agent.importer import fence, ownership
 from hapg_agent.importer.settings import Database, Settings, listed
 from hapg_agent.postgres.passwords import matches
 
@@ -146,7 +146,9 @@ class Copy:
             if name in self._shared or database.owner in self._shared:
                 self.warnings.append(f'{warning}. Log in as {database.owner}.')
             else:
-                self._attempt(f'GRANT {quote(database.owner)} TO {quote(name)}', warning)
+                heirs = [database.owner, ownership.stand_in(database)]
+                for heir in self._cluster.column('SELECT rolname FROM pg_roles WHERE rolname = ANY (%s)', heirs):
+                    self._attempt(f'GRANT {quote(heir)} TO {quote(name)}', warning)
 
     def revert_removed(self, earlier: list[str]) -> None:
         for statement in sorted(set(earlier) - set(self.reversals)):

@@ -159,7 +159,8 @@ class Service:
             return
         is_new = context.state.phase == Phase.NEW
         superusers = None if is_new else context.state.superusers
-        found = examination.examine(context.settings, context.source, context.cluster if is_new else None, ROW_CHECK_SECONDS, superusers)
+        cluster = context.cluster if is_new else None
+        found = examination.examine(context.settings, context.source, cluster, ROW_CHECK_SECONDS, superusers=superusers)
         if is_new and not found.obstacles:
             # The copy drops these databases, so no client may write between the check and the drop.
             context.store.session.run(fence.limit_cluster(context.databases, is_open=False))

@@ -10,10 +10,11 @@ from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure, describe
 from hapg_agent.copying import catalog
-from hapg_agent.importer import bulk, fence, ownership, parameters, roles
+from hapg_agent.importer import bulk, differences, fence, ownership, parameters, roles
 from hapg_agent.importer.findings import Findings
 from hapg_agent.importer.settings import Database, Settings
 from hapg_agent.importer.sql import Server
+from hapg_agent.postgres import declared
 
 COPIED = ['shared_preload_libraries', 'max_locks_per_transaction']
 OPTIONS = {
@@ -23,11 +24,12 @@ OPTIONS = {
 }
 
 
-def check(settings: Settings, source: Server, found: Findings) -> None:
+def check(settings: Settings, source: Server, changes: list[declared.Change] | None, found: Findings) -> None:
+    """The changes are the manifest's memberships, schemas and grants. If they are given, the trial also finds the differences."""
     with server(settings, source) as target:
         for database in settings.databases:
             try:
-                found.notes += restore(settings, source, target, database, ownership.replaced(found.superusers, settings, database))
+                restore(settings, source, target, database, changes, found)
             except (Failure, Error) as error:
                 if 'No space left on device' in str(error):
                     found.notes.append(f'The schema of {database.name} is too large for a trial restore, so the copy may fail later.')
@@ -54,8 +56,9 @@ def server(settings: Settings, source: Server) -> Iterator[Server]:
             isolated.stop(immediately=True)
 
 
-def restore(settings: Settings, source: Server, target: Server, database: Database, owners: list[str]) -> list[str]:
-    """Returns notes."""
+def restore(
+    settings: Settings, source: Server, target: Server, database: Database, changes: list[declared.Change] | None, found: Findings,
+) -> None:
     with target.connect() as session, source.connect() as origin:
         bulk.recreate(session, database)
         try:
@@ -66,10 +69,14 @@ def restore(settings: Settings, source: Server, target: Server, database: Databa
             with source.connect(database) as reader, target.connect(database) as writer:
                 reader.begin_snapshot()
                 notes += bulk.Copy(source, target, database, lambda _: None).run(reader, None, lambda _: None)
-                ownership.transfer(writer, owners, database)
+                ownership.transfer(reader, writer, settings, ownership.replaced(found.superusers, settings, database), database)
                 for view in reader.column(catalog.MATERIALIZED_VIEWS):
                     refresh(writer, view)
-            return notes
+                declared.apply(session, changes or [])
+                declared.apply(writer, changes or [], database.name)
+            found.notes += notes
+            if changes is not None:
+                found.differences |= differences.find(settings, source, target, database)
         finally:
             session.run(f'DROP DATABASE {quote(database.name)} WITH (FORCE)')
 

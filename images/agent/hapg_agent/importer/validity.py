@@ -9,7 +9,7 @@ from hapg_agent.copying.sessions import is_transient
 from hapg_agent.importer import bulk, parameters
 from hapg_agent.importer.findings import Findings, add
 from hapg_agent.importer.scope import RELATIONS
-from hapg_agent.importer.settings import Settings
+from hapg_agent.importer.settings import Settings, listed
 from hapg_agent.importer.sql import Server
 
 
@@ -64,7 +64,10 @@ def check(settings: Settings, source: Server, seconds: float, found: Findings) -
         for result in Result:
             prevents, text, remedy = result.value
             names = [name for kind, name in results if kind == result]
-            add(found.obstacles if prevents else found.notes, text.format(database.source_name), names, remedy)
+            if result == Result.RECOMPUTED and names:
+                found.differences[f'generated:{database.name}'] = f'{text.format(database.source_name)}: {listed(names)}. {remedy}'
+            else:
+                add(found.obstacles if prevents else found.notes, text.format(database.source_name), names, remedy)
 
 
 def run(source: Session, deadline: float) -> Iterator[tuple[Result, str]]:

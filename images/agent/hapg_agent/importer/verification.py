@@ -1,17 +1,13 @@
 """Compares the tables of both servers at the same commit, while clients continue to write."""
-from hapg_agent.common.session import Error, Session
-from hapg_agent.common.system import Failure, describe, in_parallel
-from hapg_agent.copying import checksums, comparison
+from hapg_agent.common.session import Session
+from hapg_agent.common.system import Failure, in_parallel
+from hapg_agent.copying import checksums
 from hapg_agent.copying.catalog import Table
 from hapg_agent.importer import publisher, scope, validity
 from hapg_agent.importer.context import Context
-from hapg_agent.importer.settings import NAME, Database, listed
+from hapg_agent.importer.settings import Database, listed
 
 CATCH_UP_SECONDS = 300
-# The import or the manifest changes these deliberately.
-ADAPTED_CATALOGS = {'pg_database', 'pg_default_acl', 'pg_largeobject_metadata', 'pg_extension', 'pg_amop', 'pg_amproc'}
-ADAPTED_PROPERTIES = 'owner', 'privileges', 'comment', 'reltablespace', 'relreplident', 'indisreplident', 'collcollate', 'collctype'
-MAX_NOTICES = 50
 
 
 def compare(context: Context) -> None:
@@ -22,8 +18,6 @@ def compare(context: Context) -> None:
         with origin.connect(database) as first, destination.connect(database) as second:
             first.run(f"SET lock_timeout = '{CATCH_UP_SECONDS}s'")
             context.check_schema(origin, database, first)
-            if origin.is_source and (notices := compare_definitions(database, first, second)):
-                context.store.save(notices=context.notices(*notices))
             tables = scope.whole(scope.tables(first if origin.is_source else second))
             if stream := context.streams.get(database):
                 tables = [table for table in tables if table.streamed]
@@ -56,22 +50,6 @@ def compare(context: Context) -> None:
     context.verified = verified
 
 
-def compare_definitions(database: Database, source: Session, cluster: Session) -> list[str]:
-    """Returns warnings. The objects of PostgreSQL and of extensions depend on their versions, except for text search mappings."""
-    try:
-        notices = [
-            f'In {database.name}, the {found.subject.name} {found.text}.'
-            for found in comparison.compare(source, cluster, comparison.CATALOGS - ADAPTED_CATALOGS, ADAPTED_PROPERTIES)
-            if (found.subject.oid >= 16384 or 'mappings' in found.properties)
-            and not (found.is_extra or found.subject.extension or NAME in found.subject.name)
-        ]
-    except Error as error:
-        return [f'The definitions in {database.name} could not be compared: {describe(error)}.']
-    if len(notices) > MAX_NOTICES:
-        notices[MAX_NOTICES:] = [f'In {database.name}, {len(notices) - MAX_NOTICES} more objects differ.']
-    return [notice.encode(errors='replace').decode() for notice in notices]
-
-
 def differences(context: Context, database: Database, tables: list[Table], first: Session, second: Session) -> set[str]:
     def equal_values(table: Table, columns: list[str]) -> bool:
         if table.binary:
@@ -94,6 +72,7 @@ def differences(context: Context, database: Database, tables: list[Table], first
             # No statement can write a generated column, so a new copy would have the same values.
             (recomputed if context.state.is_promoted or is_outdated(table) else different).add(table.name)
     if recomputed:
+        # ImportCutover.cs recognizes this notice by its beginning.
         context.store.save(notices=context.notices(
             f'Generated columns in {database.name} differ between the servers: {listed(recomputed)}. '
             'Their stored values did not match their expressions, and were computed again.'

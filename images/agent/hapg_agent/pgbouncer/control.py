@@ -27,6 +27,11 @@ def states(cluster: Cluster, resume: bool) -> Json:
     return read_each(read, network.addresses(cluster.poolers.tasks))
 
 
+def reconnect(cluster: Cluster) -> Json:
+    """Each server connection is replaced when no client uses it."""
+    return read_each(lambda address: console(cluster, address).psql('RECONNECT', timeout=15), network.addresses(cluster.poolers.tasks))
+
+
 def release(cluster: Cluster, address: str) -> None:
     try:
         console(cluster, address).psql('RESUME', timeout=5)

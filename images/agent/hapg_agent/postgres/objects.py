@@ -3,7 +3,7 @@ import re
 
 from hapg_agent.cluster import NO_LIBRARIES, Cluster
 from hapg_agent.common.system import Json, secret
-from hapg_agent.postgres import internal
+from hapg_agent.postgres import internal, sessions
 
 SHARED = '''
 SELECT 'role', rolname, what, detail, value
@@ -69,8 +69,13 @@ FROM (
   UNION
   SELECT 'role', rolname::text, 'other', '', '' FROM pg_roles WHERE rolname !~ '^pg_' AND rolname <> ALL (:'roles'::text[])
   UNION
-  SELECT 'database', datname::text, 'other', '', '' FROM pg_database
-  WHERE datname NOT IN ('postgres', 'template0', 'template1') AND datname <> ALL (:'databases'::text[])
+  SELECT 'role', rolname::text, 'access', '', 'login and memberships' FROM pg_authid r
+  WHERE rolname !~ '^pg_' AND rolname <> ALL (:'roles'::text[]) AND (rolcanlogin OR rolpassword IS NOT NULL OR rolcreatedb
+    OR rolcreaterole OR rolreplication OR EXISTS (SELECT FROM pg_auth_members WHERE member = r.oid))
+  UNION
+  SELECT 'database', datname::text, 'other', '',
+    CASE WHEN datallowconn AND has_database_privilege('public', oid, 'CONNECT') THEN 'open' ELSE '' END
+  FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1') AND datname <> ALL (:'databases'::text[])
 ) AS said;
 '''
 DATABASE = '''
@@ -139,9 +144,15 @@ def read(cluster: Cluster, roles: list[str], databases: list[str], standby: bool
     return internal.items(rows) + internal.read(cluster, server)
 
 
-def change(cluster: Cluster, roles: list[str], databases: list[str], script: str, passwords: dict[str, str]) -> list[Json]:
+def change(
+    cluster: Cluster, roles: list[str], databases: list[str], script: str, passwords: dict[str, str], outdated: sessions.Outdated,
+) -> Json:
     """The passwords are secret names, by the variable that the script reads."""
     # The script starts each session by setting a safe search path. The script of postgis_tiger_geocoder resets it, and then needs public.
-    server = cluster.writable_leader().with_options('search_path=public')
-    server.psql(script, hidden={name: secret(file) for name, file in passwords.items()})
-    return read(cluster, roles, databases, standby=False)
+    leader = cluster.writable_leader()
+    try:
+        leader.with_options('search_path=public').psql(script, hidden={name: secret(file) for name, file in passwords.items()})
+    finally:
+        # The statements before a failure have been committed, and the next deployment will not repeat them.
+        warnings = sessions.end(cluster, leader, outdated)
+    return {'items': read(cluster, roles, databases, standby=False), 'warnings': warnings}

@@ -1,6 +1,7 @@
 """Drops roles and databases that the manifest no longer declares."""
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Failure, Json
+from hapg_agent.postgres import sessions
 
 USES = '''
 WITH roles AS (
@@ -9,7 +10,8 @@ WITH roles AS (
   SELECT oid, datname FROM pg_database WHERE datname = ANY (:'databases'::text[])
 ), sessions AS (
   SELECT datid, usesysid, coalesce(usename, backend_type) AS who FROM pg_stat_activity
-  WHERE pid <> pg_backend_pid() AND backend_type <> 'autovacuum worker'
+  -- The poolers keep idle connections after their clients have left.
+  WHERE pid <> pg_backend_pid() AND backend_type <> 'autovacuum worker' AND state IS DISTINCT FROM 'idle'
 )
 SELECT string_agg(use, '; ' ORDER BY use)
 FROM (
@@ -31,8 +33,11 @@ FROM (
   GROUP BY rolname, deptype, dbid, datname
 ) AS found;
 '''
+DISABLE = r'''
+SELECT format('ALTER ROLE %I NOLOGIN', rolname) FROM pg_roles WHERE rolname = ANY (:'roles'::text[]) \gexec
+'''
 DROP = r'''
-SELECT format('DROP DATABASE IF EXISTS %I', datname) FROM pg_database WHERE datname = ANY (:'databases'::text[]) \gexec
+SELECT format('DROP DATABASE IF EXISTS %I WITH (FORCE)', datname) FROM pg_database WHERE datname = ANY (:'databases'::text[]) \gexec
 SELECT format('DROP ROLE IF EXISTS %s', string_agg(quote_ident(rolname), ', '))
 FROM pg_roles WHERE rolname = ANY (:'roles'::text[]) HAVING count(*) > 0 \gexec
 '''
@@ -49,5 +54,8 @@ def run(cluster: Cluster, roles: list[str], databases: list[str], drop: bool) ->
     if drop:
         if uses := leader.value(USES, roles=roles, databases=databases):
             raise Failure(f'in use: {uses}')
+        # A session would outlast its role, and could then no longer be found by that name.
+        leader.psql(DISABLE, roles=roles)
+        sessions.end(cluster, leader, sessions.Outdated(roles, [], [], []))
         leader.psql(DROP, roles=roles, databases=databases)
     return leader.records(PRESENT, roles=roles, databases=databases)

@@ -4,7 +4,9 @@ import re
 from hapg_agent.cluster import Cluster
 from hapg_agent.common import disk, wal
 from hapg_agent.common.recovery import Recovery
-from hapg_agent.common.system import Failure, Json, secret
+from hapg_agent.common.system import Failure, Json
+from hapg_agent.postgres.declared import Change
+from hapg_agent.restore import access
 from hapg_agent.restore.route import Route, fetch, replay
 from hapg_agent.storage import directory, installation
 from hapg_agent.storage.directory import DATA, HOME
@@ -14,28 +16,23 @@ NEW = HOME / 'data.restoring'
 RECOVERED = HOME / '.hapostgres.recovered'
 # The member archives the new WAL later.
 RETAIN_WAL: Json = {'archive_mode': 'on', 'archive_command': 'exit 255'}
-SET_PASSWORD = r'''
-SET password_encryption = 'scram-sha-256';
-\getenv password HAPG_PASSWORD
-SELECT format('ALTER ROLE %I PASSWORD %L', rolname, :'password') FROM pg_roles WHERE rolname = :'role' \gexec
-'''
 
 
-def restore(cluster: Cluster, id: str, route: Route, passwords: dict[str, str], earlier_version: int | None) -> Json:
+def restore(cluster: Cluster, id: str, route: Route, changes: list[Change], passwords: dict[str, str], earlier_version: int | None) -> Json:
     """The passwords are secret names by role. A repeated request does not repeat a completed recovery."""
     directory.hold()
-    rejected = None
+    findings: Json = {'rejected_settings': None, 'removed_access': []}
     with installation.lent(earlier_version):
         if not recovered(id):
             if (DATA / 'postmaster.pid').exists():
                 raise Failure(f'PostgreSQL is running on {DATA} or did not shut down cleanly: postmaster.pid exists')
-            rejected = prepare(cluster.superuser, id, route, passwords)
+            findings = prepare(cluster, id, route, changes, passwords)
     if NEW.exists():
         if DATA.exists():
             disk.rename(DATA, HOME / f'data.before-{id}')
         disk.rename(NEW, DATA)
     time, timeline = recovered(id)
-    return {'last_transaction': time or None, 'timeline': int(timeline), 'rejected_settings': rejected}
+    return {'last_transaction': time or None, 'timeline': int(timeline)} | findings
 
 
 def undo(id: str) -> None:
@@ -47,6 +44,7 @@ def undo(id: str) -> None:
         if (previous := HOME / f'data.before-{id}').exists():
             disk.rename(previous, DATA)
         RECOVERED.unlink()
+    access.RECORD.unlink(missing_ok=True)
     clean(id)
 
 
@@ -60,17 +58,16 @@ def clean(id: str) -> None:
     directory.return_tablespaces(id)
 
 
-def prepare(superuser: str, id: str, route: Route, passwords: dict[str, str]) -> str | None:
+def prepare(cluster: Cluster, id: str, route: Route, changes: list[Change], passwords: dict[str, str]) -> Json:
     clean(id)
     server = None
     try:
         NEW.mkdir(0o700)
         directory.retain_tablespaces(id)
         fetch(route, NEW)
-        server = Recovery(NEW, superuser)
+        server = Recovery(NEW, cluster.superuser)
         time, timeline = recover(server, route)
-        for role, file in passwords.items():
-            server.endpoint.psql(SET_PASSWORD, hidden={'HAPG_PASSWORD': secret(file)}, role=role, VERBOSITY='terse')
+        removed = access.apply(cluster, server.endpoint, id, changes, passwords)
         server.stop()
         for history in NEW.glob('pg_wal/*.history'):
             if not history.stat().st_size:
@@ -82,7 +79,8 @@ def prepare(superuser: str, id: str, route: Route, passwords: dict[str, str]) ->
         clean(id)
         raise
     disk.write(RECOVERED, f'{id} recovered|{time}|{timeline}\n')
-    return rejected
+    access.RECORD.unlink(missing_ok=True)
+    return {'rejected_settings': rejected, 'removed_access': removed}
 
 
 def recover(server: Recovery, route: Route) -> list[str]:

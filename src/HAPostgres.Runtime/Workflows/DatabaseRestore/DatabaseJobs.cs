@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
@@ -102,7 +103,7 @@ internal sealed class DatabaseJobs(CommandContext context)
     internal sealed record Recovered(string? LastTransaction, long Size, string[] Warnings);
 
     [AgentJob("db-load", "database.loading.load")]
-    internal sealed record Load(long Reserve) : IAgentRequest<Loaded>;
+    internal sealed record Load(long Reserve, string Database, DeclaredChange[] Revocations) : IAgentRequest<Loaded>;
 
     /// <param name="Unwatched">The error for each member whose free space was unknown at some time.</param>
     internal sealed record Loaded(long Oid, int Tables, long Rows, Difference[] Differences, Dictionary<string, string> Unwatched);

@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Workflows.Restore;
 
 namespace HAPostgres.Runtime.Workflows.DatabaseRestore;
@@ -125,7 +126,13 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
     private async Task LoadAsync(DatabaseRestoreState state, CancellationToken cancel)
     {
         const string Staging = DatabaseJobs.Staging;
-        var result = await _jobs.OnMemberAsync(state.Source!.Member, new DatabaseJobs.Load(DatabaseJobs.Reserve), cancel);
+        ClusterTopology deployed = await new StateReader(context).DeployedAsync(cancel);
+        var revocations = DeclaredChange.Revoking(
+            deployed,
+            Revocations.Declaring(deployed, await new Revocations(context).ReadAsync(cancel))
+        );
+        DatabaseJobs.Load load = new(DatabaseJobs.Reserve, state.Database, [.. revocations.Where(r => r.Database == state.Database)]);
+        var result = await _jobs.OnMemberAsync(state.Source!.Member, load, cancel);
         DatabaseJobs.Loaded copy = result.Need(
             $"The copy of {state.Database} could not be loaded",
             result.Code switch

@@ -24,8 +24,7 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
     /// <summary>Runs after the repair, because it would create a missing data directory without a confirmation.</summary>
     public Func<Task> Setup { get; init; } = static () => Task.CompletedTask;
 
-    /// <summary>False if a restore follows, which replaces all data.</summary>
-    public bool Repairs { get; init; } = true;
+    private bool Repairs => !options.PrecedesRestore;
 
     private string Cluster => context.Topology.Name;
 

@@ -112,6 +112,8 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
             {
                 Key = $"drop {name}",
             };
+        foreach (string database in ObjectChanges.LostDatabases(Context.Topology, state.Before))
+            yield return Typed(ObjectChanges.LossWarning(database), database);
         if (!state.Plan.IsEmpty && state.Before.Specs.Count > 0)
             yield return new(options.Rollback ? "Roll back to the previous deployment?" : "Apply these changes?");
 

@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Images;
@@ -45,14 +46,21 @@ internal sealed record Deployment(
                 KeepsObjects = true,
                 IsRollback = true,
             }
-            : await DueCertificates.AddToAsync(context, before, cancel);
-        desired = desired.WithHostNames(topology, setup?.Labeled(topology, before.Nodes) ?? before.Nodes);
+            : await DueCertificates.AddToAsync(context, before with { KeepsObjects = options.PrecedesRestore }, cancel);
+        IReadOnlyList<SwarmNode> nodes = setup?.Labeled(topology, before.Nodes) ?? before.Nodes;
+        desired = desired.WithHostNames(topology, nodes);
         desired = desired with { Bootstraps = !before.HasRun && before.Members.Known?.ServingLeader is null };
         Notifications notifications = new(context);
         if (!options.Rollback && !topology.IsDevelopment)
             notifications.AddTo(desired, before);
-        Plan plan = Planner.Make(topology, desired, setup is null ? before : before with { SetupCommand = "deploy" });
-        plan = plan with { Notes = [.. plan.Notes, .. notifications.Notes] };
+        DesiredState applied = options.PrecedesRestore && desired.Bootstraps ? desired.WithoutApplications(topology) : desired;
+        Plan plan = Planner.Make(topology, applied, setup is null ? before : before with { SetupCommand = "deploy" });
+        var shortages = await NodeReservations.ShortagesAsync(context, before, desired.Services, nodes, cancel);
+        plan = plan with
+        {
+            Notes = [.. plan.Notes, .. notifications.Notes],
+            Blockers = [.. plan.Blockers, .. shortages.Select(static s => new Blocker(s, null))],
+        };
         List<Step> preparation =
         [
             .. setup?.Steps(context) ?? [],
@@ -65,8 +73,8 @@ internal sealed record Deployment(
             preparation.Add(renewal);
             before = before with { Specs = DueServices.WithReplaced(before.Specs, replaced) };
         }
-        RollingUpdate update = new(context, desired, options, Explain);
-        RolloutState rollout = RolloutState.Of(topology, desired, before);
+        RollingUpdate update = new(context, applied, options, Explain);
+        RolloutState rollout = RolloutState.Of(topology, applied, before);
         Deployment deployment = new(before, plan, preparation, update, rollout);
         if (plan.IsEmpty && deployment.Steps.Count == 0 && before.Deployed?.SameAs(desired) == true && await IsCleanAsync(context, cancel))
             return deployment;
@@ -80,6 +88,7 @@ internal sealed record Deployment(
 
         async Task BeginAsync(CancellationToken token)
         {
+            await new Revocations(context).AddAsync(before.DeployedTopologies, token);
             record = await history.BeginAsync(desired, options.Rollback, token);
             await update.PrepareAsync(token);
         }
@@ -87,6 +96,8 @@ internal sealed record Deployment(
         async Task CompleteAsync(CancellationToken token)
         {
             IReadOnlyList<DeploymentRecord> earlier = await history.ListAsync(token);
+            if (!before.KeepsObjects)
+                await new Revocations(context).CompleteAsync(token);
             await history.CompleteAsync(record!, token);
             await update.RemoveUnusedAsync(token);
             await EarlierSecrets.RemoveAsync(context, token);

@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
@@ -15,12 +16,26 @@ internal sealed class MemberSettings(CommandContext context)
     /// <summary>Time for several looks: each is a one-shot service, which takes some seconds.</summary>
     private static readonly ScaledLimit s_margin = ScaledLimit.Docker(TimeSpan.FromSeconds(30));
 
+    /// <summary>PostgreSQL applies these at the login, so the poolers' server connections would pass the previous ones to new clients.</summary>
+    private static readonly string[] s_atLogin = ["postgresql.pg_hba", $"{SettingChanges.Parameters}session_preload_libraries"];
+
+    /// <summary>Also applies the configuration to the clients of the poolers.</summary>
+    public async Task DeployAsync(JsonObject dynamic, CancellationToken cancel)
+    {
+        if (!(await ApplyAsync(dynamic, cancel)).Intersect(s_atLogin).Any())
+            return;
+        // A member that has missed the change reads it in its next loop.
+        await Task.Delay(context.Topology.Patroni.LoopWait.TimeSpan, context.Clock, cancel);
+        await Poolers.ReconnectAsync(context, cancel);
+    }
+
     /// <param name="dynamic">The dynamic configuration that the members shall have.</param>
-    public async Task ApplyAsync(JsonObject dynamic, CancellationToken cancel)
+    /// <returns>The paths of the changed settings.</returns>
+    public async Task<IReadOnlyList<string>> ApplyAsync(JsonObject dynamic, CancellationToken cancel)
     {
         IReadOnlyList<string> changed = await DynamicConfiguration.ApplyAsync(context, dynamic, cancel);
         if (changed.Count == 0)
-            return;
+            return changed;
         context.Report.Detail("configuration", $"changed in the running cluster: {string.Join(", ", changed)}");
         JsonObject parameters = dynamic["postgresql"]?["parameters"] as JsonObject ?? [];
         Dictionary<string, string?> wanted = changed
@@ -53,6 +68,7 @@ internal sealed class MemberSettings(CommandContext context)
                 $"{(unseen is null ? "not yet applied on every member" : $"could not confirm the change on every member ({unseen})")}. "
                     + "Run 'verify' to check again."
             );
+        return changed;
     }
 
     /// <summary>Whether each member runs with the values, or waits for its restart and Patroni has noticed: it restarts no other.</summary>

@@ -1,7 +1,9 @@
 using Docker.DotNet.Models;
+using HAPostgres.Objects;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
@@ -81,6 +83,8 @@ internal sealed class ObjectRemoval
     /// <exception cref="DeployException">One is in use; then none is dropped.</exception>
     private async Task RunAsync(CancellationToken cancel)
     {
+        var roles = _found.Where(static f => f.Kind == ItemKey.Role).Select(static f => DeclaredItems.AccessOf(f.Name).Key);
+        await new Revocations(_context).AddAsync(roles.Select(static key => new Revocation(key, IsPending: false)), cancel);
         Found[] left = await RunAsync(drop: true, cancel);
         if (left.Length > 0)
             throw DeployException.Failed(
@@ -113,8 +117,7 @@ internal sealed class ObjectRemoval
                     : $"Could not determine which roles and databases to drop: {result.Error}",
                 drop
                     ? LockTimeout.Remedy(result.Error)
-                        ?? "Stop the applications that use them, and wait for the poolers to close idle connections "
-                            + "(pgbouncer.serverIdleTimeout). If a role owns objects in other databases, use REASSIGN OWNED and "
+                        ?? "Stop the applications that use them. If a role owns objects in other databases, use REASSIGN OWNED and "
                             + "DROP OWNED. Then run 'deploy --drop' again."
                     : "Run 'status' to check the members."
             );

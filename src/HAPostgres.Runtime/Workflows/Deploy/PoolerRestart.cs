@@ -1,7 +1,5 @@
-using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
@@ -40,17 +38,5 @@ internal static class PoolerRestart
                 $"Run 'logs {ServiceNames.PgBouncer}' to find the cause. Fix it, then run 'restart --poolers' again."
             );
         }
-    }
-
-    /// <param name="found">What the server had before the steps: nobody is connected as a role, or to a database, that is new.</param>
-    /// <returns>Why clients of the pool may need it after these steps; null where they do not.</returns>
-    public static string? Reason(ClusterTopology topology, IEnumerable<ObjectStep> steps, IReadOnlyDictionary<ItemKey, string> found)
-    {
-        ItemKey[] changed = [.. steps.Select(static s => s.Key).Where(k => found.ContainsKey(k.Whole))];
-        if (changed.Any(DatabaseFiles.IsFile) && topology.Postgres.Roles.Any(r => topology.PoolModeOf(r.Name) != PoolMode.Session))
-            return "if an SQL file changed columns, existing prepared statements will fail";
-        return changed.Any(static k => k.What.StartsWith("setting ", StringComparison.Ordinal))
-            ? "open connections keep the previous settings"
-            : null;
     }
 }

@@ -31,6 +31,7 @@ internal sealed class RollingUpdate(
 
     private TaskWatch _tasks = null!;
     private ReadinessWatch _readiness = null!;
+    private ClusterState _planned = null!;
     private ClusterState _before = null!;
     private RolloutState _state = new();
     private RolloutStep? _last;
@@ -68,7 +69,7 @@ internal sealed class RollingUpdate(
     /// <summary>Returns the state for the first step. Call <see cref="PrepareAsync"/> first.</summary>
     public async Task<RolloutState> StartAsync(ClusterState before, CancellationToken cancel)
     {
-        (_before, _state) = (before, RolloutState.Of(Topology, desired, before));
+        (_planned, _before, _state) = (before, before, RolloutState.Of(Topology, desired, before));
         // The plan may have been confirmed minutes after it was made.
         if (options.RemoveMembers && _state.Members?.Leader is not null)
             _state = _state with { Members = await ClusterObserver.SeeAsync(context, cancel) };
@@ -163,7 +164,10 @@ internal sealed class RollingUpdate(
         if (_state.Dynamic is null)
             _state = _state with { Dynamic = await DynamicConfiguration.ReadAsync(context, cancel) };
         if (!_before.KeepsObjects && _state.Objects.Length == 0)
-            _state = _state with { Objects = await ObjectUpdate.PendingAsync(context, _before.DeployedTopologies, cancel) };
+        {
+            (string summary, Effect effect) = await ObjectUpdate.PendingAsync(context, _before.FormerTopologies, cancel);
+            _state = _state with { Objects = summary, EffectOfObjects = effect };
+        }
         return _ready = true;
     }
 
@@ -250,13 +254,13 @@ internal sealed class RollingUpdate(
             RolloutStepKind.Etcd => _etcd.TakeAsync(step.OfEtcd!, (member, exists) => PlaceAsync(member, exists, cancel), cancel),
             RolloutStepKind.Create => PlaceAsync(step.Subject, isThere: false, cancel),
             RolloutStepKind.Update => UpdateAsync(step, _state.Due[step.Subject], cancel),
-            RolloutStepKind.Configure when step.Phase == RolloutPhase.Members => _settings.ApplyAsync(step.Dynamic!, cancel),
+            RolloutStepKind.Configure when step.Phase == RolloutPhase.Members => _settings.DeployAsync(step.Dynamic!, cancel),
             RolloutStepKind.Configure => DynamicConfiguration.ApplyAsync(context, step.Dynamic!, cancel),
             RolloutStepKind.ResetAltered => _settings.ResetAlteredAsync(step.Subject, _state.Altered[step.Subject], cancel),
             RolloutStepKind.RestartPostgres => Members.RestartAsync(_state.Members!, step.Subject, null, cancel),
             RolloutStepKind.HandOver when step.Phase == RolloutPhase.Members => Members.HandOverAsync(step.Subject, cancel),
             RolloutStepKind.HandOver => _removal.LeadByStayingMemberAsync(cancel),
-            RolloutStepKind.Objects => ObjectUpdate.RunAsync(context, _before.DeployedTopologies, deferred: null, cancel),
+            RolloutStepKind.Objects => ObjectUpdate.RunAsync(context, _planned, options.Data.Typed, deferred: null, cancel),
             RolloutStepKind.Remove => context.Swarm.Api.Swarm.RemoveServiceAsync(NameOf(step.Subject), cancel),
             RolloutStepKind.Leave when options.RemoveMembers => _removal.RemoveAsync(step.Subject, cancel),
             _ => throw DeployException.Failed(

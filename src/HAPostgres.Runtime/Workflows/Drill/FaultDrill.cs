@@ -47,6 +47,8 @@ internal sealed class FaultDrill(CommandContext context)
                 switchesOver: !killsMember,
                 cancel
             );
+        if (faults.Intersect([SwitchoverFault, PostgresFault, ContainerFault]).Any())
+            await LeaderLosses.RequireAsync(context, (await ClusterObserver.SeeAsync(context, cancel)).Leader!.Name, cancel);
         context.Report.Confirm(
             $"Run these scenarios on {topology.Name}{(runs == 1 ? "" : $", {runs} times each")}: {string.Join(", ", faults)}? They "
                 + "interrupt client connections.",

@@ -55,9 +55,21 @@ internal sealed class DatabaseImport(CommandContext context)
         if (!await new ImportHistory(context).IsPendingAsync(cancel))
             return null;
         Plan plan = await new ImportChecks(context).RunAsync(cancel);
-        PlanText.Write(context.Report, plan with { Blockers = [] });
-        return plan.Blockers.Count == 0
-            ? new ImportCopy(context, ImportState.New(context))
+        Confirmation[] differences = [.. plan.Blockers.Select(b => ImportDifferences.ConfirmationOf(context, b)).OfType<Confirmation>()];
+        bool isPossible = differences.Length == plan.Blockers.Count;
+        PlanText.Write(
+            context.Report,
+            plan with
+            {
+                Blockers = isPossible ? [.. plan.Blockers.Where((_, i) => differences[i].Given is null)] : [],
+            }
+        );
+        ImportState fresh = ImportState.New(context);
+        return isPossible
+            ? new ImportCopy(context, fresh with { Record = fresh.Record with { Accepted = [.. differences.Select(static d => d.Key)] } })
+            {
+                Differences = differences,
+            }
             : throw DeployException.Failed(
                 string.Join(Environment.NewLine, plan.Blockers.Select(static b => b.Text)),
                 "Nothing was changed. If the databases have already been imported, remove importFrom from the manifest."

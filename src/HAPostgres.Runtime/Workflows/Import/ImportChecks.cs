@@ -17,7 +17,7 @@ internal sealed class ImportChecks(CommandContext context)
 
     public async Task<Plan> RunAsync(CancellationToken cancel)
     {
-        Findings found = new(0, [], [], [], []);
+        Findings found = new(0, [], [], [], [], []);
         string[] unseen = [];
         if (
             (await ImageSupply.PlanAsync(context, hosts: null, cancel)).Count > 0
@@ -41,10 +41,11 @@ internal sealed class ImportChecks(CommandContext context)
             from database in source.Databases
             let contents = found.Contents.GetValueOrDefault(database.Name)
             select new Change(Subject.Database, database.Name, $"import from {source.Host}", null, contents, Effect.Nothing);
+        ImportDifferences differences = new(context, found.Differences);
         return new(
             [.. changes],
-            [.. found.Obstacles.Select(static o => new Blocker(o, null))],
-            [.. found.Notes, .. found.Offline.Select(static reason => $"An online import is not possible: {reason}")],
+            [.. found.Obstacles.Select(static o => new Blocker(o, null)), .. differences.Blockers],
+            [.. found.Notes, .. differences.Notes, .. found.Offline.Select(static reason => $"An online import is not possible: {reason}")],
             unseen
         );
     }
@@ -105,7 +106,14 @@ internal sealed class ImportChecks(CommandContext context)
     }
 
     /// <summary>The output of importer/findings.py.</summary>
-    internal sealed record Findings(long Bytes, Dictionary<string, string> Contents, string[] Notes, string[] Obstacles, string[] Offline);
+    internal sealed record Findings(
+        long Bytes,
+        Dictionary<string, string> Contents,
+        string[] Notes,
+        string[] Obstacles,
+        Dictionary<string, string> Differences,
+        string[] Offline
+    );
 
     [AgentJob("free-space", "host.inspection.free_space", Reads = true)]
     internal sealed record FreeSpace(string Path) : IAgentRequest<long>;

@@ -12,13 +12,16 @@ internal sealed class ImportCopy(CommandContext context, ImportState observed)
         Copies(observed) ? ImportStage.Ready : observed.Record.Stage
     )
 {
+    /// <summary>The differences that a new import must have confirmed.</summary>
+    public Confirmation[] Differences { get; init; } = [];
+
     public static bool IsNeeded(ImportState state) => !state.IsEnding && (state.MayNeedService || Copies(state));
 
     public override IEnumerable<Step> Plan(ImportState state) =>
         Copies(state) ? [.. StartService(state), Copy("start", $"copy {state.Record.Source}", Effect.Nothing)] : StartService(state);
 
     public override IEnumerable<Confirmation> Confirmations(ImportState state) =>
-        state.Progress?.Phase == "copying" ? [] : [new($"Continue with the import of {state.Record.Source}?")];
+        state.Progress?.Phase == "copying" ? [] : [.. Differences, new($"Continue with the import of {state.Record.Source}?")];
 
     public static bool Copies(ImportState state) =>
         state.Record.Stage == ImportStage.Copying || state.Progress?.Phase is "new" or "copying" or "failed";

@@ -15,11 +15,30 @@ internal sealed class ImportCutover(CommandContext context, ImportState observed
     {
         if (!state.MayBePromoted)
         {
-            if (!state.Progress!.Online)
+            Step[] roles =
+            [
+                Request("roles", "copy the changes of roles"),
+                new("objects", DeclaredObjects.Name, "apply the manifest's roles and databases", Effect.Nothing, ApplyAsync),
+            ];
+            Step compare = new("compare", "import", "compare the definitions, privileges and settings", Effect.Nothing, cancel =>
+                CompareAsync(state, cancel)
+            );
+            // A frozen source has other privileges. They were compared before it was frozen.
+            foreach (Step step in state.Progress!.Frozen ? [] : roles.Append(compare))
+                yield return step;
+            if (!state.Progress.Online)
+            {
                 yield return Copy("freeze", "stop writes at the source, and copy again", Effect.RestartOfLeader);
-            yield return Request("roles", "copy the changes of roles");
-            yield return new("objects", DeclaredObjects.Name, "apply the manifest's roles and databases", Effect.Nothing, ApplyAsync);
-            yield return Request("verify", "compare the checksums of the tables");
+                foreach (Step step in roles)
+                    yield return step with
+                    {
+                        Key = $"{step.Key} again",
+                    };
+            }
+            yield return Request("verify", "compare the checksums of the tables") with
+            {
+                Run = cancel => VerifyAsync(state, cancel),
+            };
         }
         yield return Request("promote", "close the source, and open the cluster", Effect.Switchover);
     }
@@ -54,10 +73,32 @@ internal sealed class ImportCutover(CommandContext context, ImportState observed
         + $". {Checkpoint(state).Remedy}"
         + (Progress.Reversible ? " Until then, 'deploy --rollback' returns to the source with all writes." : "");
 
+    private async Task CompareAsync(ImportState state, CancellationToken cancel)
+    {
+        var result = await new ImportService(Context).CompareAsync(cancel);
+        var found = result.Need("The copy could not be compared with the source", "Fix the cause, then run 'promote' again.");
+        new ImportDifferences(Context, found).Confirm(state.Record.Accepted);
+    }
+
+    /// <summary>Only the checksums cover all generated columns.</summary>
+    private async Task VerifyAsync(ImportState state, CancellationToken cancel)
+    {
+        ImportProgress verified = await RequestAsync("verify", cancel);
+        var found =
+            from database in Context.Topology.ImportFrom!.Databases
+            let notices = verified.Notices.Where(n =>
+                n.StartsWith($"Generated columns in {database.Name} differ", StringComparison.Ordinal)
+            )
+            where notices.Any()
+            select ($"generated:{database.Name}", notices.Last());
+        new ImportDifferences(Context, found.ToDictionary()).Confirm(state.Record.Accepted);
+    }
+
     /// <summary>The connection limit keeps clients out until the cutover, and SQL files run when the import is finished.</summary>
     private Task ApplyAsync(CancellationToken cancel) =>
         ObjectUpdate.RunAsync(
             Context,
+            new ClusterState(),
             [],
             key => DeclaredObjects.IsImported(Context.Topology, key) && (key.What == "connectionLimit" || DatabaseFiles.IsFile(key)),
             cancel

@@ -3,11 +3,13 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Artifacts.Shared;
+using HAPostgres.Objects;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
@@ -46,7 +48,20 @@ internal sealed class ImportService(CommandContext context)
     private string Backend => $"{Topology.Name}_{Topology.Networks.Backend}";
 
     /// <param name="deployed">Whether the cluster is running, so that it can be examined too.</param>
-    public async Task<AgentResult<ImportChecks.Findings>> ExamineAsync(bool deployed, CancellationToken cancel)
+    public Task<AgentResult<ImportChecks.Findings>> ExamineAsync(bool deployed, CancellationToken cancel)
+    {
+        DeclaredChange[] changes = [.. DeclaredChange.Roles(Topology), .. DeclaredChange.Setting(Topology, GivesAccess)];
+        return RunAsync(new Examine(ImporterSettings.Of(Topology, "", deployed), changes), deployed, cancel);
+
+        bool GivesAccess(ItemKey key) =>
+            key.What == "memberOf" || (DeclaredObjects.IsImported(Topology, key) && key.What.Split(' ') is ["schema" or "rights", ..]);
+    }
+
+    /// <returns>The differences of the complete copy, by their IDs.</returns>
+    public Task<AgentResult<Dictionary<string, string>>> CompareAsync(CancellationToken cancel) =>
+        RunAsync(new Compare(ImporterSettings.Of(Topology, "", deployed: true)), deployed: true, cancel);
+
+    private async Task<AgentResult<T>> RunAsync<T>(IAgentRequest<T> request, bool deployed, CancellationToken cancel)
     {
         List<SecretReference> secrets = await SecretsAsync(Credentials(), [], cancel);
         try
@@ -60,7 +75,7 @@ internal sealed class ImportService(CommandContext context)
                 Secrets = secrets,
                 Limit = context.Options.Timeout,
             };
-            return await new AgentClient(context).RunAsync(new Examine(ImporterSettings.Of(Topology, "", deployed)), job, cancel);
+            return await new AgentClient(context).RunAsync(request, job, cancel);
         }
         finally
         {
@@ -197,7 +212,10 @@ internal sealed class ImportService(CommandContext context)
     }
 
     [AgentJob("examine", "importer.jobs.examine")]
-    internal sealed record Examine(ImporterSettings Settings) : IAgentRequest<ImportChecks.Findings>;
+    internal sealed record Examine(ImporterSettings Settings, DeclaredChange[] Changes) : IAgentRequest<ImportChecks.Findings>;
+
+    [AgentJob("compare", "importer.jobs.compare")]
+    internal sealed record Compare(ImporterSettings Settings) : IAgentRequest<Dictionary<string, string>>;
 
     [AgentJob("import-service", "importer.jobs.serve")]
     internal sealed record Serve(ImporterSettings Settings) : IAgentRequest<Done>;

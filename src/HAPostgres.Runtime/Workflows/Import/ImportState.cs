@@ -19,7 +19,11 @@ internal enum ImportStage
 }
 
 /// <param name="Source">See <see cref="ImportHistory.Describe"/>.</param>
-internal sealed record ImportRecord(string Id, string Source, ImportStage Stage);
+internal sealed record ImportRecord(string Id, string Source, ImportStage Stage)
+{
+    /// <summary>The IDs of the differences that were confirmed when the import started.</summary>
+    public string[] Accepted { get; init; } = [];
+}
 
 /// <param name="Progress">Null if it is unknown.</param>
 /// <param name="NeedsService">Whether the service is missing, is outdated, or may need new credentials.</param>

@@ -67,6 +67,8 @@ internal sealed partial record ImporterSettings(
     /// <summary>The parameters that importer/parameters.py compares, and those that the trial restore needs for extensions.</summary>
     [GeneratedRegex(
         @"^(timezone|datestyle|intervalstyle|extra_float_digits|bytea_output|xmlbinary|lc_|default_text_search_config"
+            + "|search_path|default_transaction_(isolation|deferrable)|standard_conforming_strings|backslash_quote|array_nulls"
+            + "|transform_null_equals|xmloption|row_security|lo_compat_privileges|quote_all_identifiers|gin_fuzzy_search_limit"
             + @"|shared_preload_libraries|max_locks_per_transaction|\w+\.)",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,
         matchTimeoutMilliseconds: 1000

@@ -38,6 +38,7 @@ internal static class Switchover
         ClusterView view = await GateWait.ForQuorumAsync(context, cancel);
         (SwitchoverPlan plan, WorkInProgress work) = await PlanAsync(context, view, request, cancel);
         work.AnnounceNew(plan);
+        await LeaderLosses.RequireAsync(context, plan.Leader, cancel);
         bool pause = plan.Drains;
         context.Report.Line("switchover", $"{plan.Leader} -> {plan.Candidate}{(pause ? ", with paused poolers" : "")}");
         ClusterTopology topology = context.Topology;
@@ -75,6 +76,7 @@ internal static class Switchover
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
         (SwitchoverPlan plan, WorkInProgress work) = await PlanAsync(context, view, request, cancel);
         work.Announce([], plan);
+        await LeaderLosses.AnnounceAsync(context, plan.Leader, cancel);
         context.Report.Confirm($"Switch over from {plan.Leader} to {plan.Candidate}?", context.Options.Yes);
         SwitchoverResult result = await context.Report.StepAsync("switchover", "Starting the switchover", () =>
             RunAsync(context, request with { To = plan.Candidate }, cancel)

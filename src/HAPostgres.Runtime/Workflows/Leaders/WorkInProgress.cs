@@ -68,6 +68,8 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
             plan = SwitchoverPlan.Of(context.Topology, view, work.Known, candidate);
         }
         work.Announce([.. stopped], plan);
+        if (plan is not null)
+            await LeaderLosses.AnnounceAsync(context, plan.Leader, cancel);
     }
 
     /// <summary>Call this before a prompt. The listed sessions may then be terminated.</summary>

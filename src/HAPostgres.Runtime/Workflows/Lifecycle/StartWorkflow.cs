@@ -21,6 +21,12 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
     public async Task<ILookup<StopOrder, SwarmService>> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
         IReadOnlyList<SwarmService> services = await StopOrders.DeployedAsync(context, cancel);
+        ClusterState swarm = await new StateReader(context).StackAsync(cancel);
+        if (await NodeReservations.ShortagesAsync(context, swarm, swarm.Specs, swarm.Nodes, cancel) is [_, ..] shortages)
+            throw DeployException.Failed(
+                string.Join(Environment.NewLine, shortages),
+                "Nothing was started. Stop the other services or lower their reservations, then run 'start' again."
+            );
         return StopOrders.Group(context.Topology, unfinished is not null || services.Any(StoppedService.Is) ? services : [], leader: null);
     }
 

@@ -29,7 +29,7 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     {
         context.Report.Step("Selecting a backup");
         SelectBackup request = new(target.Type, target.Target, target.Set, _corrupt, origin.Topology != Topology, EarlierVersion);
-        return MemberData.Succeeded(member, await RunAsync(member, request, s_pathLimit, cancel)).Accept(context.Report);
+        return MemberData.Succeeded(member, await RunAsync(member, request, s_pathLimit, [], cancel)).Accept(context.Report);
     }
 
     /// <summary>Restores and recovers the first member's data, and swaps it with the previous data.</summary>
@@ -37,12 +37,21 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     public async Task<RecoveryPath?> RestoreAsync(UnfinishedRestore restore, CancellationToken cancel)
     {
         (string member, Route route) = (restore.Member, Route.Of(restore.Path, restore.Target));
-        // A backup has old passwords. A cluster keeps those of its applications, which users may have changed manually.
-        var passwords = RolePassword.ByRole(origin.Topology == Topology ? RolePassword.Own(Topology) : RolePassword.All(Topology));
-        var result = await RunAsync(member, new RestoreData(restore.Id, route, passwords, EarlierVersion), MemberData.Limit, cancel);
+        (ClusterTopology deployed, DeclaredChange[] changes) = await RestoredAccess.ReadAsync(context, origin, cancel);
+        // A member mounts an application's password only for the bootstrap, so its copy may be outdated.
+        string[] passwords = [.. RolePassword.All(deployed).Except(RolePassword.Own(deployed)).Select(static r => r.Target)];
+        var secrets = InternalJob.References([.. deployed.Secrets], passwords, await SwarmSecrets.ReadAsync(context.Swarm, cancel));
+        var roles = RolePassword.All(deployed).Where(r => !passwords.Contains(r.Target) || secrets.Any(s => s.File!.Name == r.Target));
+        RestoreData request = new(restore.Id, route, changes, RolePassword.ByRole(roles), EarlierVersion);
+        var result = await RunAsync(member, request, MemberData.Limit, secrets, cancel);
         if (result.Code == "corrupt")
             return await FallBackAsync(restore, result.Error, cancel);
-        (string? time, int timeline, string? rejected) = MemberData.Succeeded(member, result);
+        (string? time, int timeline, string? rejected, string[] removed) = MemberData.Succeeded(member, result);
+        foreach (string[] some in removed.Chunk(10))
+            context.Report.Warn(
+                "roles",
+                PlainText.Escape($"not restored, because it was removed after the target: {string.Join(", ", some)}")
+            );
         if (rejected is not null)
             context.Report.Warn(
                 member,
@@ -72,7 +81,13 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     }
 
     /// <summary>Runs the job with access to the origin's repositories. The passwords remain those of the restored cluster.</summary>
-    private async Task<AgentResult<T>> RunAsync<T>(string member, IAgentRequest<T> request, TimeSpan limit, CancellationToken cancel)
+    private async Task<AgentResult<T>> RunAsync<T>(
+        string member,
+        IAgentRequest<T> request,
+        TimeSpan limit,
+        IEnumerable<SecretReference> passwords,
+        CancellationToken cancel
+    )
     {
         AgentClient agent = new(context);
         SwarmJob job = await new MemberData(context).JobAsync(member, cancel) with
@@ -91,7 +106,7 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
             Image = source.Image ?? job.Image,
             Environment = new Dictionary<string, string> { ["PGBACKREST_STANZA"] = BackupProbe.Stated(origin.Topology).Stanza },
             Configs = [.. source.Configs ?? []],
-            Secrets = [.. certificates.Concat(job.Secrets).DistinctBy(static s => s.File?.Name)],
+            Secrets = [.. certificates.Concat(passwords).Concat(job.Secrets).DistinctBy(static s => s.File?.Name)],
             Networks = [$"{origin.Topology.Name}_{origin.Topology.Networks.Internal}"],
         };
         return await agent.RunAsync(request, job, cancel);
@@ -127,8 +142,13 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     internal sealed record Refusal(string Reason, string Remedy, bool Mistaken);
 
     [AgentJob("restore", "restore.data.restore")]
-    internal sealed record RestoreData(string Id, Route Route, Dictionary<string, string> Passwords, int? EarlierVersion)
-        : IAgentRequest<Recovered>;
+    internal sealed record RestoreData(
+        string Id,
+        Route Route,
+        DeclaredChange[] Changes,
+        Dictionary<string, string> Passwords,
+        int? EarlierVersion
+    ) : IAgentRequest<Recovered>;
 
     internal sealed record Route(int Repository, string Backup, int Timeline, string Newest, int LastTimeline, string Kind, string Target)
     {
@@ -136,7 +156,7 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
             new(path.Number, path.Backup, path.Timeline, path.Newest, path.LastTimeline, target.Type, target.Target);
     }
 
-    internal sealed record Recovered(string? LastTransaction, int Timeline, string? RejectedSettings);
+    internal sealed record Recovered(string? LastTransaction, int Timeline, string? RejectedSettings, string[] RemovedAccess);
 
     [AgentJob("undo", "restore.data.undo")]
     internal sealed record Undo(string Id) : IAgentRequest<Done>;

@@ -100,6 +100,10 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
         if (!state.Started)
         {
             bool archives = context.Topology.Backup is not null && !state.Members.All(static m => m.IsFenced);
+            if (origin is null && !state.Members.Any(static m => m.IsFenced))
+                yield return new("record-roles", "leader", "record the current roles", Effect.Nothing, cancel =>
+                    RestoredAccess.RecordAsync(context, restore, cancel)
+                );
             if (archives)
                 yield return new("switch-wal", "leader", "archive the current WAL", Effect.Nothing, SwitchWalAsync);
             yield return shared.StopMembers(state.Members, state.Leader);

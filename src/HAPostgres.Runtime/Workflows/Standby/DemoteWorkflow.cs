@@ -6,6 +6,7 @@ using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Leaders;
 using HAPostgres.Runtime.Workflows.Members;
 using static HAPostgres.Runtime.Workflows.Standby.DemotionMethod;
 
@@ -47,6 +48,11 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
             && !there.IsStandby
         )
             state = state with { Method = Rewind };
+        if (
+            state is { Prepared: false, Method: HandOver }
+            && members.Any(m => m.Name == state.Leader && m.Service.ServiceStatus?.RunningTasks > 0)
+        )
+            await LeaderLosses.RequireAsync(context, state.Leader!, cancel);
         return state with { Members = members };
     }
 

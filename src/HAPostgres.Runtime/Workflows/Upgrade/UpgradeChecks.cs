@@ -37,6 +37,7 @@ internal sealed class UpgradeChecks(CommandContext context)
         Plan plan = Planner.Make(Topology, desired, before);
         ClusterTopology deployed = before.DeployedTopologies.MinBy(static t => t.Postgres.Version)!;
         _obstacles.AddRange(plan.Blockers.Where(static b => b.Flag != "--confirm").Select(static b => b.Text));
+        _obstacles.AddRange(await NodeReservations.ShortagesAsync(context, before, desired.Services, before.Nodes, cancel));
         await CheckClusterAsync(before, deployed, plan, cancel);
 
         UpgradeState? state = _obstacles.Count == 0 ? Assign(before, deployed, desired) : null;

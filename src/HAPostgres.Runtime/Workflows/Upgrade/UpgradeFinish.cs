@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Workflows.Upgrade;
 
@@ -64,6 +65,7 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm, boo
                 .Of(context.Topology, context.Swarm.SwarmId)
                 .WithHostNames(context.Topology, swarm.Nodes)
                 .WithDeployedUrls(context.Topology, swarm);
+            await new Revocations(context).AddAsync(swarm.DeployedTopologies, cancel);
             DeploymentRecord record = await history.BeginAsync(state.New, rollback: false, cancel);
             await history.CompleteAsync(record with { IsPartial = !state.New.SameAs(wanted) }, cancel);
         }

@@ -46,8 +46,6 @@ internal sealed class UpdateFromPreviousRelease : Scenario
         int timeline = cluster.Writer.Timeline;
         await cluster.Hapg("restore", "--time", beforeUpdate.Time, "--confirm", "orders");
         beforeUpdate.ExpectRestored(cluster.Writer.Ledger, timeline);
-        // The restored roles have the limits of the previous release.
-        await cluster.Hapg("deploy", "--yes");
         await cluster.Hapg("restore", "--discard", "--confirm", "orders");
     }
 }
