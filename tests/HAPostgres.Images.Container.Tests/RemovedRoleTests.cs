@@ -44,7 +44,7 @@ public class RemovedRoleTests
     public async Task Idle_connections_do_not_prevent_a_drop()
     {
         await using ObjectsServer server = await ObjectsServer.Start(
-            Topology(""" "roles": ["app", "old"], "databases": ["app", "old"] """)
+            Topology(""" "roles": ["app", "old"], "databases": ["app", { "name": "old", "owner": "old" }] """)
         );
         await OpenIdleSession(server, "old", "old");
 
@@ -56,13 +56,13 @@ public class RemovedRoleTests
     [LongFact]
     public async Task A_changed_setting_ends_the_idle_sessions_of_its_role()
     {
-        ClusterTopology before = Topology(""" "roles": ["app", "other"], "databases": ["app", "other"] """),
+        ClusterTopology before = Topology(""" "roles": ["app", "other"], "databases": [{ "name": "app", "grants": ["other"] }] """),
             after = Topology(
-                """ "roles": [{ "name": "app", "settings": { "work_mem": "7MB" } }, "other"], "databases": ["app", "other"] """
+                """ "roles": [{ "name": "app", "settings": { "work_mem": "7MB" } }, "other"], "databases": [{ "name": "app", "grants": ["other"] }] """
             );
         await using ObjectsServer server = await ObjectsServer.Start(before);
         await OpenIdleSession(server, "app", "app");
-        await OpenIdleSession(server, "other", "other");
+        await OpenIdleSession(server, "other", "app");
 
         await server.Deploy(after, before);
 
