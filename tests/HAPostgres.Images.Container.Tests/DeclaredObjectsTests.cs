@@ -54,6 +54,7 @@ public class DeclaredObjectsTests
                 .Where(static i => !i.IsFixed)
                 .Select(static i => i.Key.What.Split(' ')[0])
                 .Where(static w => w != "open")
+                .Append(ItemKey.Access)
                 .Distinct()
                 .Order(),
             done.Distinct().Order()
@@ -168,8 +169,8 @@ public class DeclaredObjectsTests
         );
         Assert.Collection(
             (await server.Look(topology)).Others(topology),
-            static roles => Assert.Matches("^roles that .*: \"r10\", .*, \"r29\" and 2 more$", roles),
-            static databases => Assert.Matches(@"^databases .*: ""two\\nlines""$", databases)
+            static roles => Assert.Matches("^the server has roles that .*: \"r10\", .*, \"r29\" and 2 more$", roles),
+            static databases => Assert.Matches(@"^the server has databases .*: ""two\\nlines""$", databases)
         );
     }
 
