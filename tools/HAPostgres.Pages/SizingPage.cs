@@ -104,6 +104,10 @@ internal static class SizingPage
             The compiler checks that each host has enough memory ([HAPG7002](rules/HAPG7002.md)), and enough CPUs for all reservations
             ([HAPG7005](rules/HAPG7005.md)) and for each service's limit ([HAPG7009](rules/HAPG7009.md)).
 
+            `plan`, `deploy` and `start` add up the reservations of all services on each node, including those of other stacks. If a change would raise
+            them above the node's memory or CPUs, the command names the excess and changes nothing. By default, a cluster reserves about half of each
+            host's memory, so lower `resources.reservations` if clusters share hosts.
+
             ## PostgreSQL parameters
 
 
