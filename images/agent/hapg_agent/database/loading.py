@@ -8,9 +8,8 @@ from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json
 from hapg_agent.copying import comparison, sequences
 from hapg_agent.copying.sessions import as_option, canonical
-from hapg_agent.database import (
-    catalog_flags, extensions, large_objects, live, omissions, requirements, revoked, row_security, script, workspace,
-)
+from hapg_agent.database import catalog_flags, extensions, large_objects, live, omissions, requirements, revoked, row_security, script
+from hapg_agent.database import workspace
 from hapg_agent.database.differences import Differences
 from hapg_agent.database.maintenance import Maintenance
 from hapg_agent.database.owners import Owners
