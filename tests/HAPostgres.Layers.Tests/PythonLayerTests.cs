@@ -14,7 +14,7 @@ public partial class PythonLayerTests
     [
         ["__init__", "common"],
         ["election", "member", "pooler", "repository"],
-        ["patches", "cluster", "contract", "credentials", "network", "storage"],
+        ["patches", "cluster", "contract", "credentials", "declared", "network", "storage"],
         ["backup", "etcd", "host", "notification", "postgres", "restore"],
         ["copying", "pgbouncer"],
         ["database", "importer", "patroni"],

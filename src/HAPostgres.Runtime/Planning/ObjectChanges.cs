@@ -38,9 +38,14 @@ internal static class ObjectChanges
                 shown.Key.What,
                 shown.From,
                 shown.To,
-                OutdatedSessions.EffectOf(topology, steps, there.Found)
+                EffectOf(topology, steps, there.Found)
             )
             : [];
+
+    public static Effect EffectOf(ClusterTopology topology, IEnumerable<ObjectStep> steps, IReadOnlyDictionary<ItemKey, string> found) =>
+        OutdatedSessions.NeedPoolerRestart(topology, steps, found) ? Effect.Restart
+        : OutdatedSessions.Of(steps, found) is ([], [], [], []) ? Effect.Nothing
+        : Effect.Reconnect;
 
     public static string LossWarning(string database) =>
         $"The database {database} was deployed, but no longer exists. The deployment creates it without its data. To recover the data "

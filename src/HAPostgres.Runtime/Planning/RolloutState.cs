@@ -114,7 +114,7 @@ internal sealed record RolloutState
                 && topology.Postgres.Databases.Any(static d => d.SqlFiles.Count > 0)
                     ? "run the SQL files"
                 : "",
-            EffectOfObjects = objects is null ? Effect.Nothing : OutdatedSessions.EffectOf(topology, differing, objects.Found),
+            EffectOfObjects = objects is null ? Effect.Nothing : ObjectChanges.EffectOf(topology, differing, objects.Found),
         };
         if (cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _))
             state = state with

@@ -1,5 +1,4 @@
 using HAPostgres.Objects;
-using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -37,9 +36,4 @@ internal sealed record OutdatedSessions(
     ) =>
         steps.Any(s => DatabaseFiles.IsFile(s.Key) && found.ContainsKey(s.Key.Whole))
         && topology.Postgres.Roles.Any(r => topology.PoolModeOf(r.Name) != PoolMode.Session);
-
-    public static Effect EffectOf(ClusterTopology topology, IEnumerable<ObjectStep> steps, IReadOnlyDictionary<ItemKey, string> found) =>
-        NeedPoolerRestart(topology, steps, found) ? Effect.Restart
-        : Of(steps, found) is ([], [], [], []) ? Effect.Nothing
-        : Effect.Reconnect;
 }

@@ -22,7 +22,7 @@ from hapg_agent.database.space import Watch
 from hapg_agent.database.staging import Staging
 from hapg_agent.database.tables import Tables
 from hapg_agent.database.workspace import activity
-from hapg_agent.postgres.declared import Change
+from hapg_agent.declared import Change
 
 
 def load(cluster: Cluster, reserve: int, database: str, revocations: list[Change]) -> Json:

@@ -1,7 +1,7 @@
 """Removes the privileges from the copy that have been revoked since the recovery target."""
+from hapg_agent import declared
 from hapg_agent.common.session import Session
 from hapg_agent.database.differences import Differences
-from hapg_agent.postgres import declared
 
 CONNECT = r"""
     SELECT format('REVOKE CONNECT ON DATABASE %I FROM %s CASCADE', copy.datname, coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'))

@@ -6,12 +6,12 @@ from pathlib import Path
 from hapg_agent.common.session import Error, Session
 from hapg_agent.common.system import describe
 from hapg_agent.copying import catalog
+from hapg_agent.declared import Change
 from hapg_agent.importer import ownership, publisher, relay_check, roles, scope, trial, validity
 from hapg_agent.importer.findings import Findings, add
 from hapg_agent.importer.scope import RELATIONS, SCHEMAS
 from hapg_agent.importer.settings import NAME, Database, Settings
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.declared import Change
 
 REMEDIES = {
     'password|authentication': 'Check importFrom.user and HAPOSTGRES_IMPORT_PASSWORD.',

@@ -15,13 +15,13 @@ from hapg_agent.common import tls
 from hapg_agent.common.https import keep_alive
 from hapg_agent.common.session import Error
 from hapg_agent.common.system import Failure, Json, describe
+from hapg_agent.declared import Change
 from hapg_agent.importer import differences, examination, relay, sql, watchdog
 from hapg_agent.importer.client import CONTROL_PORT
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.poolers import Poolers
 from hapg_agent.importer.service import Service
 from hapg_agent.importer.settings import Settings, log
-from hapg_agent.postgres.declared import Change
 
 POOLER_PORT = 8441
 ROW_CHECK_SECONDS = 30

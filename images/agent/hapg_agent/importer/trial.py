@@ -5,6 +5,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+from hapg_agent import declared
 from hapg_agent.common.server import IsolatedServer
 from hapg_agent.common.session import Error, Session
 from hapg_agent.common.sql import quote
@@ -14,7 +15,6 @@ from hapg_agent.importer import bulk, differences, fence, ownership, parameters,
 from hapg_agent.importer.findings import Findings
 from hapg_agent.importer.settings import Database, Settings
 from hapg_agent.importer.sql import Server
-from hapg_agent.postgres import declared
 
 COPIED = ['shared_preload_libraries', 'max_locks_per_transaction']
 OPTIONS = {

@@ -1,12 +1,12 @@
 """Keeps a restore from bringing back access that was removed after its target."""
 import json
 
+from hapg_agent import declared
 from hapg_agent.cluster import LOCK_TIMEOUT, NO_LIBRARIES, Cluster
 from hapg_agent.common import disk
 from hapg_agent.common.session import Session
 from hapg_agent.common.sql import DATABASES, Endpoint
 from hapg_agent.common.system import secret
-from hapg_agent.postgres import declared
 from hapg_agent.storage.directory import HOME
 
 # The roles before the restore, by the restore's ID and the system identifier. The data directory next to it has the same verifiers.

@@ -5,7 +5,7 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common import disk, wal
 from hapg_agent.common.recovery import Recovery
 from hapg_agent.common.system import Failure, Json
-from hapg_agent.postgres.declared import Change
+from hapg_agent.declared import Change
 from hapg_agent.restore import access
 from hapg_agent.restore.route import Route, fetch, replay
 from hapg_agent.storage import directory, installation

@@ -34,7 +34,7 @@ internal static class ObjectUpdate
         IReadOnlyList<ObjectStep> steps = there.Follows ? [] : there.Steps(context.Topology, deployed);
         return (
             ObjectStep.Summary(steps),
-            deployed.Count == 0 ? Effect.Nothing : OutdatedSessions.EffectOf(context.Topology, steps, there.Found)
+            deployed.Count == 0 ? Effect.Nothing : ObjectChanges.EffectOf(context.Topology, steps, there.Found)
         );
     }
 

@@ -1,9 +1,9 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Runtime.Hosts;
+namespace HAPostgres.Runtime.Planning;
 
 /// <summary>
 /// Adds up the reservations of all services on each node. If they exceed the node, a pending task takes the place of the next task that
