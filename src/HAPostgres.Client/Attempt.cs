@@ -19,7 +19,9 @@ internal sealed class Attempt : IDisposable
     /// <summary>Whether a transaction has committed, or may have committed, during the attempt, or a context assumes that one has.</summary>
     public bool HasCommitted => _hasCommitted || _saves?.Any(static save => save.Value()) == true;
 
-    /// <summary>The running operation of EF Core. A timer or a task that the attempt starts keeps the attempt, so the owner resets this.</summary>
+    /// <summary>
+    /// The running operation of EF Core. A timer or a task that the attempt starts keeps the attempt, so the owner resets this.
+    /// </summary>
     public object? Owner { get; set; }
 
     public object? InnermostOwner => Owner ?? _outer?.InnermostOwner;

@@ -111,7 +111,9 @@ internal static class DeclaredItems
                 + $"\nALTER ROLE {Name(role)} NOLOGIN PASSWORD NULL NOCREATEDB NOCREATEROLE NOREPLICATION;",
         };
 
-    /// <summary>Since PostgreSQL 16, each grantor's grant is separate. Grants with the admin option go last: others may depend on them.</summary>
+    /// <summary>
+    /// Since PostgreSQL 16, each grantor's grant is separate. Grants with the admin option go last: others may depend on them.
+    /// </summary>
     private static string RevokeMemberships(string condition, string behavior = "") =>
         $"""
             SELECT format('REVOKE %s FROM %s GRANTED BY %I{behavior}', roleid::regrole, member::regrole, pg_get_userbyid(grantor))

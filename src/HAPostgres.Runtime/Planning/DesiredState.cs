@@ -122,7 +122,9 @@ internal sealed record DesiredState
         return this;
     }
 
-    /// <summary>Returns a copy whose bootstrap creates none of the declared roles and databases, so that no application can connect.</summary>
+    /// <summary>
+    /// Returns a copy whose bootstrap creates none of the declared roles and databases, so that no application can connect.
+    /// </summary>
     public DesiredState WithoutApplications(ClusterTopology topology)
     {
         DesiredState empty = Of(topology with { Postgres = topology.Postgres with { Roles = default, Databases = default } });

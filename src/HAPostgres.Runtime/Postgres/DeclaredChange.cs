@@ -2,7 +2,9 @@ using HAPostgres.Objects;
 
 namespace HAPostgres.Runtime.Postgres;
 
-/// <summary>SQL for the agent's declared.py, which applies it to a restored or temporary server without reading its catalogs first.</summary>
+/// <summary>
+/// SQL for the agent's declared.py, which applies it to a restored or temporary server without reading its catalogs first.
+/// </summary>
 /// <param name="Database">The database in which it runs; null for any.</param>
 internal sealed record DeclaredChange(string? Database, string Sql)
 {

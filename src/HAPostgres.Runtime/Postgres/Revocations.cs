@@ -32,7 +32,9 @@ internal sealed class Revocations(CommandContext context)
             cancel
         );
 
-    /// <returns>A topology that still declares the revoked access, for <see cref="ObjectSteps.Removed"/>; none if there is no such access.</returns>
+    /// <returns>
+    /// A topology that still declares the revoked access, for <see cref="ObjectSteps.Removed"/>; none if there is no such access.
+    /// </returns>
     public static ClusterTopology[] Declaring(ClusterTopology topology, IEnumerable<Revocation> revocations)
     {
         ILookup<ItemKey, ItemKey> keys = revocations.Select(static r => r.Key).ToLookup(static k => k.Whole);

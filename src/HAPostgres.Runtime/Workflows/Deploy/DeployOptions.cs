@@ -23,7 +23,9 @@ public sealed record DeployOptions
     /// <summary>Whether to make a major upgrade or an import permanent. <see cref="Data"/> must have the cluster's name as typed.</summary>
     public bool Finish { get; init; }
 
-    /// <summary>Whether a restore follows, which replaces all data. The deployment then repairs nothing and creates no role or database.</summary>
+    /// <summary>
+    /// Whether a restore follows, which replaces all data. The deployment then repairs nothing and creates no role or database.
+    /// </summary>
     internal bool PrecedesRestore { get; init; }
 
     internal bool Permits(Blocker blocker) =>

@@ -16,7 +16,9 @@ internal sealed class MemberSettings(CommandContext context)
     /// <summary>Time for several looks: each is a one-shot service, which takes some seconds.</summary>
     private static readonly ScaledLimit s_margin = ScaledLimit.Docker(TimeSpan.FromSeconds(30));
 
-    /// <summary>PostgreSQL applies these at the login, so the poolers' server connections would pass the previous ones to new clients.</summary>
+    /// <summary>
+    /// PostgreSQL applies these at the login, so the poolers' server connections would pass the previous ones to new clients.
+    /// </summary>
     private static readonly string[] s_atLogin = ["postgresql.pg_hba", $"{SettingChanges.Parameters}session_preload_libraries"];
 
     /// <summary>Also applies the configuration to the clients of the poolers.</summary>

@@ -96,7 +96,9 @@ internal static class ObjectUpdate
         context.Report.Detail(DeclaredObjects.Name, $"applied: {ObjectStep.Summary(steps)}");
     }
 
-    /// <summary>The former password of a role that is declared again must not become valid, because its holder was meant to lose it.</summary>
+    /// <summary>
+    /// The former password of a role that is declared again must not become valid, because its holder was meant to lose it.
+    /// </summary>
     private static async Task RenewPasswordsAsync(CommandContext context, IReadOnlyList<ObjectStep> steps, CancellationToken cancel)
     {
         var roles =

@@ -5,7 +5,9 @@ using static System.FormattableString;
 
 namespace HAPostgres.Runtime.Workflows.Leaders;
 
-/// <summary>Lists the unlogged rows and the undeclared slots that a planned leader change would lose, and requires their acceptance.</summary>
+/// <summary>
+/// Lists the unlogged rows and the undeclared slots that a planned leader change would lose, and requires their acceptance.
+/// </summary>
 internal static class LeaderLosses
 {
     private const string Subject = "loses";
@@ -13,7 +15,9 @@ internal static class LeaderLosses
     private const string Unlogged = "\"allowLossOfUnloggedRows\": true";
     private const string Slots = "\"allowLossOfUndeclaredSlots\": true";
 
-    /// <summary>Call this before a command changes anything. If the leader cannot be read, <see cref="RequireAsync"/> decides later.</summary>
+    /// <summary>
+    /// Call this before a command changes anything. If the leader cannot be read, <see cref="RequireAsync"/> decides later.
+    /// </summary>
     public static async Task AnnounceAsync(CommandContext context, string leader, CancellationToken cancel)
     {
         if ((await ReadAsync(context, leader, cancel)).Known is not { } found)

@@ -41,7 +41,9 @@ internal sealed record RestoredAccess(ClusterTopology Deployed, DeclaredChange[]
                 : roles.TryGetValue(key.Name, out RoleTopology? role) && key.What != "" && (key.What != "password" || !role.HasPassword);
     }
 
-    /// <summary>Saves the running cluster's roles on a member's disk. The manifest does not describe roles that were created with SQL.</summary>
+    /// <summary>
+    /// Saves the running cluster's roles on a member's disk. The manifest does not describe roles that were created with SQL.
+    /// </summary>
     public static async Task RecordAsync(CommandContext context, UnfinishedRestore restore, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;

@@ -3,7 +3,9 @@ using Npgsql;
 
 namespace HAPostgres.Qualification.Scenarios;
 
-/// <summary>A removed role and a rotated password stay invalid after a restore, and nothing is lost or recreated without a confirmation.</summary>
+/// <summary>
+/// A removed role and a rotated password stay invalid after a restore, and nothing is lost or recreated without a confirmation.
+/// </summary>
 internal sealed class AccessRemoved : Scenario
 {
     private const int NotConfirmed = 9;
